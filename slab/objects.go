@@ -12,6 +12,9 @@ type Objects interface {
 	// Append appends one part of an object. The part is about `most` bytes long, and starts at the position `from`, or at
 	// the beginning if that is nil. Append returns the position of the next part, or nil after the last.
 	Append(dst []byte, h *Handle, it Item, from []byte, most int) (packed, next []byte)
+	// MayChangeBetweenParts reports whether Append's positions stay valid when the object changes. If not, the caller
+	// must take all parts under one lock.
+	MayChangeBetweenParts(it Item) bool
 	// Restore applies a KindSet, KindChange or KindPart whose value is packed.
 	Restore(h *Handle, c *Change, nowMS int64) error
 }
@@ -29,6 +32,9 @@ func (s *Store) LogsChanges() bool {
 func (it Item) AppendPacked(dst, from []byte, most int) (packed, next []byte) {
 	return it.s.objects.Append(dst, &it.s.handles[0], it, from, most)
 }
+
+// MayChangeBetweenParts calls Objects.MayChangeBetweenParts.
+func (it Item) MayChangeBetweenParts() bool { return it.s.objects.MayChangeBetweenParts(it) }
 
 // Number returns the Handle's loop number.
 func (h *Handle) Number() int { return h.id }

@@ -19,7 +19,7 @@ const (
 	walkFor      = 500 * time.Microsecond // how long a scan runs before pending changes are sent
 	reportRetry  = time.Second
 	resetTimeout = 10 * time.Minute
-	partBytesMax = 4 << 20 // limit on the container data in one record; a list is not split
+	partBytesMax = 4 << 20 // limit on the container data in one record
 )
 
 // A syncJob brings a node up to date on some slots, by a full copy or by hinted handoff.

@@ -10,6 +10,7 @@ import (
 	"github.com/pandabeardb/panda/disk/dio/diotest"
 	"github.com/pandabeardb/panda/internal/testenv"
 	"github.com/pandabeardb/panda/slab"
+	"github.com/pandabeardb/panda/slab/object"
 	"github.com/pandabeardb/panda/slab/object/objecttest"
 )
 
@@ -54,6 +55,22 @@ func (r *containers) changeBig(loop, i int) {
 	}
 }
 
+// rotateQueue pushes to a list that exceeds partBytes, and pops from its other end.
+func (r *containers) rotateQueue(loop, i int) {
+	s := r.node.Spaces[loop]
+	s.Lock([]byte("queue"), objecttest.NowMS)
+	defer s.Unlock()
+	l, err := s.EditList([]byte("queue"))
+	if err == nil {
+		err = l.Push(object.Tail, fmt.Appendf(nil, "%-600d", i))
+	}
+	if err != nil {
+		r.t.Error(err)
+	} else if l.Len() > bigPairs {
+		l.Pop(object.Head)
+	}
+}
+
 // wantPairs checks that the fields set by changeBig are equal.
 func (r *containers) wantPairs() {
 	r.t.Helper()
@@ -82,6 +99,7 @@ func (r *containers) load(commands int) {
 	for i := range bigPairs {
 		before(0)
 		r.changeBig(0, i)
+		r.rotateQueue(0, i)
 		r.wait(0)
 	}
 	var loops sync.WaitGroup
@@ -90,6 +108,7 @@ func (r *containers) load(commands int) {
 		loops.Go(func() {
 			r.node.Load(loop, commands, before, func(loop int) {
 				r.changeBig(loop, i%bigPairs)
+				r.rotateQueue(loop, i)
 				i += 7
 				r.wait(loop)
 			})
@@ -105,7 +124,7 @@ func (r *containers) load(commands int) {
 
 func (r *containers) texts() map[string]string {
 	all := map[string]string{}
-	for _, key := range append(objecttest.Keys(), "big") {
+	for _, key := range append(objecttest.Keys(), "big", "queue") {
 		if text := r.node.Text([]byte(key)); text != "" {
 			all[key] = text
 		}

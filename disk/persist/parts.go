@@ -20,9 +20,9 @@ type part struct {
 }
 
 // addContainer collects a container. The caller holds the shard lock. Without a log to repair concurrent changes, the
-// container is collected at once.
+// container is collected at once. So is a list.
 func (w *walk) addContainer(it slab.Item) {
-	if !w.k.logs() {
+	if !w.k.logs() || !it.MayChangeBetweenParts() {
 		w.bytes += int64(w.batch.AddWhole(it, it.Stamp()))
 		return
 	}

@@ -51,8 +51,8 @@ func (b *Batch) Add(it slab.Item) (size int) {
 
 // AddPacked adds one part of a container. The part begins at the position `from`, and its size is about `most` bytes.
 // The first part is a KindSet, and later parts carry the same stamp. The result `next` is the position of the following
-// part, or nil after the last. The container may change between parts, provided that all changes since the first part
-// are replayed after the last part. The shard is locked.
+// part, or nil after the last. If slab.Item.MayChangeBetweenParts, the lock may be released between parts, provided
+// that all changes since the first part are replayed after the last part. The shard is locked.
 func (b *Batch) AddPacked(it slab.Item, stamp uint64, from []byte, most int) (next []byte, size int) {
 	r := &b.record
 	Describe(r, slab.KindSet, stamp, it)
@@ -126,7 +126,7 @@ func (b *Batch) AddWhole(it slab.Item, stamp uint64) (size int) {
 	return size
 }
 
-// packedMost is the maximum size of one part of a container. A list is never split, and may have up to 3 GB.
+// packedMost is the maximum size of one part of a container.
 const packedMost = 256 << 20
 
 // Size returns the total size of the records in bytes.

@@ -20,7 +20,7 @@ import (
 //	stepExpire     field, time                a hash field's expiry time; 0: none. stepPut keeps it, and stepDrop removes it
 //
 // Numbers are varints, and each string is preceded by its length. All steps except stepSplice and stepWrite are
-// idempotent, so a container may change while a snapshot copies it in parts.
+// idempotent, so a container other than a list may change while a snapshot copies it in parts.
 //
 // A stepSplice with no removed and no added elements is read as the insertion of an empty element: release 0.3.0 wrote
 // it that way for some moves between lists.

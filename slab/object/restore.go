@@ -2,6 +2,7 @@ package object
 
 import (
 	"encoding/binary"
+	"slices"
 	"sync"
 
 	"github.com/pandabeardb/panda/slab"
@@ -24,7 +25,10 @@ func NewKeeper(store *slab.Store, shared *Shared, loops int) *Keeper {
 	return k
 }
 
-// Append implements slab.Objects. A list is never split into parts.
+// MayChangeBetweenParts implements slab.Objects. A list's parts are addressed by index, which a change would shift.
+func (*Keeper) MayChangeBetweenParts(it slab.Item) bool { return typeOf(it) != TypeList }
+
+// Append implements slab.Objects.
 func (k *Keeper) Append(dst []byte, h *slab.Handle, it slab.Item, from []byte, most int) (packed, next []byte) {
 	c, ok := k.packers.Get().(*container)
 	if !ok {
@@ -34,13 +38,7 @@ func (k *Keeper) Append(dst []byte, h *slab.Handle, it slab.Item, from []byte, m
 	c.open(typeOf(it), it)
 	dst = append(dst, byte(c.kind), c.flags&flagTable)
 	if c.kind == TypeList {
-		if c.main.len() > 0 {
-			dst = appendSplice(dst, 0, 0, c.main.len())
-		}
-		for e := c.main.iterate(0, c.main.len(), false); e.Next(); {
-			dst = appendString(dst, e.Key())
-		}
-		return dst, nil
+		return c.appendList(dst, from, most)
 	}
 	if c.kind == TypeStream {
 		dst = c.stream.append(append(dst, stepHead))
@@ -81,6 +79,28 @@ func (q *sequence) appendEntry(dst []byte, p place) []byte {
 		r.value = q.value(p)
 	}
 	return q.appendRecord(dst, &r)
+}
+
+// appendList appends one stepSplice with a list's elements. The positions `from` and `next` are indexes.
+func (c *container) appendList(dst, from []byte, most int) (packed, next []byte) {
+	index := 0
+	if from != nil {
+		index = int(binary.LittleEndian.Uint64(from))
+	}
+	count, size := 0, 0
+	for e := c.main.iterate(index, c.main.len(), false); size < most && e.Next(); count++ {
+		size += 1 + len(e.Key())
+	}
+	if count > 0 {
+		dst = appendSplice(slices.Grow(dst, size), index, 0, count)
+	}
+	for e := c.main.iterate(index, count, false); e.Next(); {
+		dst = appendString(dst, e.Key())
+	}
+	if index+count < c.main.len() {
+		next = binary.LittleEndian.AppendUint64(nil, uint64(index+count))
+	}
+	return dst, next
 }
 
 // appendStream appends a stream's entries, and then its groups. The positions `from` and `next` are encoded as stepPut
@@ -137,7 +157,11 @@ func (k *Keeper) Restore(h *slab.Handle, change *slab.Change, nowMS int64) error
 	case change.Kind == slab.KindChange && older && fits, change.Kind == slab.KindPart && fits && it.Stamp() == change.Stamp:
 		c := &container{s: s, l: h.Under(&change.Key), k: change.Key}
 		c.open(kind, it)
-		err := c.apply(change.Value)
+		apply := c.apply
+		if change.Kind == slab.KindPart && kind == TypeList {
+			apply = c.applyListPart
+		}
+		err := apply(change.Value)
 		c.sync()
 		if c.flags&flagWide != 0 {
 			c.l.Weigh(c.it, c.main.bytes+c.side.bytes)
@@ -294,6 +318,29 @@ func (c *container) splice(r *reader) error {
 			return err
 		}
 		index++
+	}
+	return nil
+}
+
+// applyListPart appends the elements of a KindPart. It skips those that the list already has, since a part may be
+// replayed more than once.
+func (c *container) applyListPart(change []byte) error {
+	l, r := (*List)(c), reader{change[changeHead:], false}
+	step, index, removed, added := r.byte(), r.number(), r.number(), r.number()
+	if r.damaged || step != stepSplice || index > l.Len() || removed != 0 {
+		return ErrDamaged
+	}
+	for end := index + added; index < end; index++ {
+		b := r.string()
+		if r.damaged {
+			return ErrDamaged
+		}
+		if index < l.Len() {
+			continue
+		}
+		if err := l.Insert(index, b); err != nil {
+			return err
+		}
 	}
 	return nil
 }

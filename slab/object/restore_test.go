@@ -267,7 +267,9 @@ func TestSnapshotInParts(t *testing.T) {
 		var from []byte
 		at := len(log.changes)
 		for first := true; first || from != nil; first = false {
+			mayChange := false
 			s.h.Look(&k, now, func(it slab.Item) {
+				mayChange = it.MayChangeBetweenParts()
 				c := slab.Change{Kind: slab.KindSet, Key: k}
 				c.Packed = true
 				c.Value, from = it.AppendPacked(nil, from, 1000)
@@ -276,12 +278,15 @@ func TestSnapshotInParts(t *testing.T) {
 				}
 				snapshot = append(snapshot, c)
 			})
-			change(20)
+			if mayChange || from == nil {
+				change(20)
+			}
 		}
 		copied, _ := recorded(t)
+		copied.replay(t, snapshot[:(len(snapshot)+1)/2]) // parts may be repeated
 		copied.replay(t, snapshot)
 		copied.replay(t, log.changes[at:])
-		want(t, "parts", len(snapshot) > 1, name != "l" && name != "s")
+		want(t, "parts", len(snapshot) > 1, name != "s")
 		wantSame(t, name, dump(t, copied, []byte(name)), dump(t, s, []byte(name)))
 	}
 }
@@ -299,15 +304,18 @@ func FuzzRestore(f *testing.F) {
 		}
 	}
 	f.Fuzz(func(t *testing.T, b []byte) {
-		for _, kind := range []slab.Kind{slab.KindSet, slab.KindChange} {
+		for _, kind := range []slab.Kind{slab.KindSet, slab.KindPart, slab.KindChange} {
 			c := slab.Change{Kind: kind, Key: s.h.Key(0, []byte("fuzz"))}
 			c.Stamp, c.Value, c.Packed = 1<<60, b, true
+			if kind == slab.KindChange {
+				c.Stamp += slab.Slots
+			}
 			if s.h.Restore([]slab.Change{c}, now) == nil {
 				dump(t, s, []byte("fuzz"))
 			}
-			s.Lock([]byte("fuzz"), now)
-			s.Remove([]byte("fuzz"))
-			s.Unlock()
 		}
+		s.Lock([]byte("fuzz"), now)
+		s.Remove([]byte("fuzz"))
+		s.Unlock()
 	})
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/pandabeardb/panda/disk/rdb"
 	"github.com/pandabeardb/panda/slab"
 	"github.com/pandabeardb/panda/slab/effects"
+	"github.com/pandabeardb/panda/slab/effects/record"
 	"github.com/pandabeardb/panda/slab/object"
 )
 
@@ -93,5 +94,19 @@ func TestReplicaGetsValuesOnFlash(t *testing.T) {
 	tier.err = errors.New("an I/O error")
 	if _, _, _, dumpErr, streamErr := sync(); !errors.Is(dumpErr, tier.err) || !errors.Is(streamErr, tier.err) {
 		t.Errorf("with a failing disk: %v and %v", dumpErr, streamErr)
+	}
+}
+
+// A container that exceeds one record continues in records with the same stamp. They are not repetitions.
+func TestLaterPartsAreNotSkipped(t *testing.T) {
+	tr, k := translator{held: map[key]*held{}}, key{0, "list"}
+	r := record.Record{Kind: record.KindSet, Type: record.TypePacked, Stamp: 1 << slotBits, Key: []byte(k.name)}
+	r.Value = []byte{byte(object.TypeList), 0, byte(object.SpliceList), 0, 0, 1, 1, 'a'}
+	if !tr.change(0, k, &r) {
+		t.Fatal("the first part was not translated")
+	}
+	r.Kind, r.Value = record.KindPart, []byte{byte(object.TypeList), 0, byte(object.SpliceList), 1, 0, 1, 1, 'b'}
+	if tr.change(0, k, &r) {
+		t.Error("the key is not sent whole")
 	}
 }

@@ -179,7 +179,7 @@ func (t *translator) flush(stored uint16) {
 func (t *translator) change(db int, k key, r *record.Record) bool {
 	h := t.held[k]
 	if h != nil && r.Stamp <= h.stamp {
-		return true
+		return r.Kind != record.KindPart || r.Stamp < h.stamp // the replica may have only the first part of this stamp
 	}
 	switch r.Kind {
 	case record.KindDelete, record.KindExpire, record.KindEvict:
