@@ -10,7 +10,6 @@ import (
 	"github.com/pandabeardb/panda/disk/dio/diotest"
 	"github.com/pandabeardb/panda/internal/testenv"
 	"github.com/pandabeardb/panda/slab"
-	"github.com/pandabeardb/panda/slab/object"
 	"github.com/pandabeardb/panda/slab/object/objecttest"
 )
 
@@ -62,12 +61,12 @@ func (r *containers) rotateQueue(loop, i int) {
 	defer s.Unlock()
 	l, err := s.EditList([]byte("queue"))
 	if err == nil {
-		err = l.Push(object.Tail, fmt.Appendf(nil, "%-600d", i))
+		err = l.Insert(l.Len(), fmt.Appendf(nil, "%-600d", i))
 	}
 	if err != nil {
 		r.t.Error(err)
 	} else if l.Len() > bigPairs {
-		l.Pop(object.Head)
+		l.Delete(0, 1)
 	}
 }
 
