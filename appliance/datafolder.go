@@ -10,6 +10,7 @@ import (
 	"syscall"
 
 	"github.com/pandabeardb/panda/appliance/config"
+	"github.com/pandabeardb/panda/appliance/staging"
 	"github.com/pandabeardb/panda/disk/dio"
 	"github.com/pandabeardb/panda/disk/persist"
 )
@@ -44,6 +45,11 @@ func FindDataFolder(c *config.Config) (err error) {
 	folder, err := filepath.Abs(c.Persist.Folder)
 	if err == nil {
 		c.Persist.Folder = folder
+	}
+	if c.Persist.On() || c.MySQL.Enabled && c.MySQL.DataDir == "" {
+		if err := staging.Check(c.Persist.Folder); err != nil {
+			return err
+		}
 	}
 	if c.MySQL.Enabled && c.MySQL.DataDir == "" {
 		c.MySQL.DataDir = filepath.Join(c.Persist.Folder, mysqlFolder)

@@ -191,8 +191,8 @@ func (r *restorer) writeOwnerFile(a *Archive) error {
 
 // RestoreLive is like Backup.RestoreLive, but restores the keys as of time t, or the latest keys if t is zero. It needs
 // temporary files.
-func (a *Archive) RestoreLive(ctx context.Context, t time.Time, dial Dialer, overwrite bool, p *Progress) (result Restored, err error) {
-	r := &restorer{ctx: ctx, progress: p}
+func (a *Archive) RestoreLive(ctx context.Context, t time.Time, dial Dialer, overwrite, inexact bool, p *Progress) (result Restored, err error) {
+	r := &restorer{ctx: ctx, to: Destination{Inexact: inexact}, progress: p}
 	keys, t, err := r.find(a, keysPart, t)
 	if err != nil || keys == nil {
 		return result, cmp.Or(err, errors.New("the archive has no keys; tables are restored into a directory"))
@@ -202,7 +202,7 @@ func (a *Archive) RestoreLive(ctx context.Context, t time.Time, dial Dialer, ove
 		result, err = b.RestoreLive(ctx, dial, overwrite, p)
 		return err
 	})
-	result.KeysTime = t
+	result.KeysTime, result.Warnings = t, append(r.Warnings, result.Warnings...)
 	return result, err
 }
 

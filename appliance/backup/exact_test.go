@@ -392,3 +392,50 @@ func TestUntilRefusesTimesThatGoBack(t *testing.T) {
 	s.Must("SET timestamp = %d; CREATE DATABASE early; SET timestamp = DEFAULT; FLUSH LOGS; CREATE DATABASE late", ahead.Unix())
 	wantRefusal(t, "the clock may have been set back", s.restoring("--until", ahead.Add(-time.Minute).Format(time.DateTime))...)
 }
+
+func TestUntilRefusesAStatementFromTheFuture(t *testing.T) {
+	t.Parallel()
+	s := startLogging(t, "--binlog-format=ROW")
+	s.Must("CREATE DATABASE d; USE d; CREATE TABLE t (n INT)")
+	s.backUp()
+	ahead := time.Now().Add(time.Hour)
+	until := s.restoring("--until", ahead.Add(-time.Minute).Format(time.DateTime))
+	s.Must("SET timestamp = %d; INSERT INTO t VALUES (1); SET timestamp = DEFAULT; INSERT INTO t VALUES (2)", ahead.Unix())
+	wantRefusal(t, "may have used SET timestamp", until...)
+}
+
+func TestUntilRepeatsDefinitionsAsTheyRan(t *testing.T) {
+	t.Parallel()
+	s := startLogging(t, "--panda-mysql-version=8.4")
+	s.backUp()
+	s.Must(`CREATE DATABASE d; USE d; CREATE TABLE w (d DATE); INSERT INTO w VALUES ('2021-01-01'); CREATE TABLE late (v TEXT);
+		SET innodb_strict_mode = OFF, innodb_ft_enable_stopword = OFF, default_week_format = 3;
+		CREATE TABLE legacy (n INT) ROW_FORMAT=FIXED; CREATE TABLE early (v TEXT, FULLTEXT (v)); CREATE FULLTEXT INDEX f ON late (v);
+		ALTER TABLE w ADD a INT DEFAULT (WEEK(d)); CREATE TABLE g (d DATE, b INT AS (WEEK(d)) STORED);
+		SET innodb_ft_enable_stopword = ON; CREATE TABLE usual (v TEXT, FULLTEXT (v))`)
+	checks := []string{"SELECT * FROM d.w", "SHOW CREATE TABLE d.g", "SELECT COUNT(*) FROM d.legacy"}
+	for _, table := range []string{"early", "late", "usual"} {
+		s.Must("INSERT INTO %s VALUES ('about the')", table)
+		checks = append(checks, "SELECT COUNT(*) FROM d."+table+" WHERE MATCH (v) AGAINST ('about')")
+	}
+	panda(t, 0, s.restoring("--until", "end")...)
+	for i, got := range s.restored(checks...) {
+		if want := query(t, s.Conn, checks[i]); got != want {
+			t.Errorf("%s:\n got %s\nwant %s", checks[i], got, want)
+		}
+	}
+}
+
+func TestNoServerStartsOnAKilledRestore(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	must(t, os.Mkdir(filepath.Join(dir, ".panda-restore"), 0o700))
+	for code, args := range map[int][]string{
+		71: {"serve", "--config", os.DevNull, "--data", dir, "--mysql"},
+		1:  {"mysqld", "--no-defaults", "--user=root", "--datadir=" + dir, "--skip-networking"},
+	} {
+		if out := panda(t, code, args...); !strings.Contains(out, "has not finished") {
+			t.Errorf("%s says: %s", args[0], out)
+		}
+	}
+}

@@ -39,6 +39,9 @@ func (b *Backup) RestoreLive(ctx context.Context, dial Dialer, overwrite bool, p
 	if local.Owners == nil {
 		return r, errors.New("the server has no keys; tables are restored into a directory")
 	}
+	if b.Keys.Users != nil {
+		r.Warnings = append(r.Warnings, "Redis's users are not restored into a running node; a restore with --data DIR --only keys writes them to "+UsersFile)
+	}
 	owners, slots := local.slotsByOwner()
 	for _, id := range owners {
 		d, err := dial.describe(ctx, id)

@@ -262,33 +262,6 @@ func (l *logPlayer) checkStart(h *binlog.Header) error {
 	return nil
 }
 
-// checkLaterFiles refuses to stop at an event if a later file starts at an earlier time. A server starts such a file
-// when its clock is set back. An archive needs no such check, because it records its own times.
-func (l *logPlayer) checkLaterFiles(stop *binlog.Header, name string) error {
-	if !l.log.seen.IsZero() {
-		return nil
-	}
-	for _, next := range l.log.files[slices.Index(l.log.files, name)+1:] {
-		if h, err := readFirstHeader(filepath.Join(l.log.dir, next)); err == nil && int64(h.Timestamp)+1 < int64(stop.Timestamp) {
-			return l.inexact(fmt.Sprintf("the log reaches the --until time at %s, but continues with earlier times in %s; the clock may have been set back, so give --until a position instead", l.applied, next))
-		}
-	}
-	return nil
-}
-
-func readFirstHeader(path string) (h binlog.Header, err error) {
-	file, err := os.Open(path)
-	if err != nil {
-		return h, err
-	}
-	defer file.Close()
-	header := make([]byte, binlog.HeaderSize)
-	if _, err := file.ReadAt(header, int64(len(binlog.Magic))); err != nil {
-		return h, err
-	}
-	return binlog.ParseHeader(header)
-}
-
 // isIndexed reports whether the log's index lists a file. It looks for the index only in the directory of the log files.
 func (l *logPlayer) isIndexed(name string) bool {
 	base, _, _ := logNumber(name)
@@ -391,7 +364,7 @@ func (l *logPlayer) play(h *binlog.Header, end mysqld.Position) (err error) {
 	l.eventTime = time.Unix(int64(h.Timestamp), 0)
 	changes, late := isChange(h), l.log.isLate(h, end)
 	if l.stopped = late && changes; l.stopped {
-		return l.checkLaterFiles(h, end.File)
+		return cmp.Or(l.checkLaterFiles(h, end.File), l.checkLaterCommits(h, end))
 	}
 	if l.stopped = l.log.stop.File != "" && isAfter(end, l.log.stop); l.stopped {
 		return nil

@@ -6,14 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
-	"syscall"
 	"time"
 
+	"github.com/pandabeardb/panda/appliance/staging"
 	"github.com/pandabeardb/panda/cluster/topology"
 	"github.com/pandabeardb/panda/disk/binlog/replicated"
 	"github.com/pandabeardb/panda/disk/datadir"
@@ -27,9 +26,6 @@ import (
 )
 
 const (
-	// stagingName is the directory in which a restore builds its result. It is inside the destination, because the
-	// destination may be a mount point.
-	stagingName = ".panda-restore"
 	// UsersFile is the ACL file with Redis's users in a restored data folder.
 	UsersFile = "users.acl"
 	// warningsMax bounds the warnings of one restore, since a log may have millions of inexact statements.
@@ -147,19 +143,19 @@ func (b *Backup) Restore(ctx context.Context, to Destination, p *Progress) (_ Re
 
 // build calls fill to write into the staging directory, and moves the result into the destination.
 func (r *restorer) build(fill func() error) (err error) {
-	staging, end, err := prepareDestination(r.to.Dir, r.to.OwnerOfParent)
+	dir, end, err := staging.Prepare(r.to.Dir, r.to.OwnerOfParent)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, end(err != nil)) }()
-	r.staging = staging
+	r.staging = dir
 	if err := cmp.Or(fill(), r.ctx.Err()); err != nil {
 		return err
 	}
 	if r.to.TablesOnTop {
-		staging = filepath.Join(staging, tablesDir)
+		dir = filepath.Join(dir, tablesDir)
 	}
-	return publish(staging, r.to.Dir)
+	return staging.Publish(dir, r.to.Dir)
 }
 
 // shardsOf returns the shards of a backup that are restored to the destination.
@@ -200,80 +196,6 @@ func (s *ShardTables) wrap(err error) error {
 		return err
 	}
 	return fmt.Errorf("shard %d: %w", s.Shard, err)
-}
-
-// prepareDestination creates and locks the staging directory. The returned function removes that directory. After a
-// failure, it also removes the destination if prepareDestination created it.
-func prepareDestination(dir string, ownerOfParent bool) (staging string, end func(failed bool) error, err error) {
-	entries, err := os.ReadDir(dir)
-	created := errors.Is(err, fs.ErrNotExist)
-	if err != nil && !created {
-		return "", nil, err
-	}
-	entries = slices.DeleteFunc(entries, func(e fs.DirEntry) bool { return isLostAndFound(e) || e.Name() == stagingName })
-	if len(entries) > 0 {
-		return "", nil, fmt.Errorf("%s is not empty: it has %s. A restore replaces nothing; name a new directory, or move this one away", dir, entries[0].Name())
-	}
-	if err := durable.MkdirAll(dir, 0o750); err != nil {
-		return "", nil, err
-	}
-	if parent, err := os.Stat(filepath.Join(dir, "..")); err == nil && created && ownerOfParent && os.Geteuid() == 0 {
-		if owner, ok := parent.Sys().(*syscall.Stat_t); ok {
-			if err := os.Lchown(dir, int(owner.Uid), int(owner.Gid)); err != nil {
-				return "", nil, errors.Join(err, os.Remove(dir))
-			}
-		}
-	}
-	lock, err := os.Open(dir)
-	if err != nil {
-		return "", nil, err
-	}
-	if err := syscall.Flock(int(lock.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); errors.Is(err, syscall.EWOULDBLOCK) {
-		return "", nil, errors.Join(fmt.Errorf("another restore is writing to %s", dir), lock.Close())
-	}
-	staging = filepath.Join(dir, stagingName)
-	if err := cmp.Or(os.RemoveAll(staging), os.Mkdir(staging, dirMode)); err != nil { // a restore that was killed leaves its staging directory behind
-		return "", nil, errors.Join(err, lock.Close())
-	}
-	return staging, func(failed bool) error {
-		defer lock.Close()
-		err := os.RemoveAll(staging)
-		if failed && created {
-			os.Remove(dir) // fails if the directory is not empty
-		}
-		return err
-	}, nil
-}
-
-// publish moves the result into dir. When run as root, it changes the files' owner to the owner of dir.
-func publish(staging, dir string) error {
-	info, err := os.Stat(dir)
-	if err != nil {
-		return err
-	}
-	if owner, ok := info.Sys().(*syscall.Stat_t); ok && os.Geteuid() == 0 && owner.Uid != 0 {
-		err := filepath.WalkDir(staging, func(name string, _ fs.DirEntry, err error) error {
-			return cmp.Or(err, os.Lchown(name, int(owner.Uid), int(owner.Gid)))
-		})
-		if err != nil {
-			return err
-		}
-	}
-	entries, err := os.ReadDir(staging)
-	if err != nil {
-		return err
-	}
-	for _, e := range entries {
-		if _, err := os.Lstat(filepath.Join(dir, e.Name())); err == nil {
-			return fmt.Errorf("%s appeared during the restore; has a server started there?", filepath.Join(dir, e.Name()))
-		}
-	}
-	for _, e := range entries {
-		if err := durable.Rename(filepath.Join(staging, e.Name()), filepath.Join(dir, e.Name())); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 // restoreTables copies the files and runs crash recovery, so that the directory looks like that of a cleanly stopped

@@ -118,8 +118,8 @@ func (o *restoreOptions) check(source string) error {
 		return errors.New("name one destination: --data DIR, --mysql-datadir DIR or --live")
 	case !o.live && o.overwrite:
 		return errors.New("--overwrite requires --live; a directory is never overwritten, so move the old one away")
-	case o.live && o.inexact:
-		return errors.New("--allow-inexact applies only to a restore into a directory")
+	case o.live && o.inexact && !archive:
+		return errors.New("--allow-inexact applies only to a restore into a directory or from an archive")
 	case !o.live && o.node.isGiven():
 		return errors.New("--pid and --pid-file require --live")
 	case o.live && !parts.Keys:
@@ -184,6 +184,9 @@ func describeLive(r *backup.Restored, asOf time.Time, note func(string)) (string
 	for _, protocol := range r.Unprotected {
 		note("WARNING: " + protocol + " needed a login when the backup was taken, and needs none here: any client can use the keys. " + loginAdvice[protocol])
 	}
+	for _, warning := range r.Warnings {
+		note(warning)
+	}
 	if r.Evicted > 0 {
 		return "", fmt.Errorf("the node has too little memory: %d keys were sent, and %d were evicted meanwhile", r.Keys, r.Evicted)
 	}
@@ -196,7 +199,7 @@ func (o *restoreOptions) restoreArchive(ctx context.Context, a *backup.Archive, 
 		if err != nil {
 			return "", err
 		}
-		r, err := a.RestoreLive(ctx, o.destination.Replay.Time, dial, o.overwrite, p)
+		r, err := a.RestoreLive(ctx, o.destination.Replay.Time, dial, o.overwrite, o.inexact, p)
 		if err != nil {
 			return "", err
 		}

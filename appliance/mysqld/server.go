@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 
 	"github.com/pandabeardb/panda/appliance/config"
+	"github.com/pandabeardb/panda/appliance/staging"
 	"github.com/pandabeardb/panda/disk/datadir"
 	"github.com/pandabeardb/panda/disk/sql"
 	"github.com/pandabeardb/panda/disk/sql/slave"
@@ -50,6 +51,9 @@ func Open(c *Config, stop func()) (*Server, error) { return open(c, nil, slog.De
 func open(c *Config, others *virtual.Schema, log *slog.Logger, stop func()) (m *Server, err error) {
 	if c.DataDir == "" {
 		return nil, errors.New("no data directory was named: --datadir=DIR")
+	}
+	if err := staging.Check(c.DataDir); err != nil {
+		return nil, err
 	}
 	encryption, err := c.loadTLS()
 	if err != nil {

@@ -95,7 +95,7 @@ func (r *Replica) connectFollower(kill func()) (*follower, error) {
 		return nil, err
 	}
 	v := session.session.variables
-	v.RowLockWait, v.MaxHeapTableSize, v.StrictInnoDB, v.Isolation = v.TableLockWait, math.MaxInt64, false, uint8(disk.ReadCommitted)
+	v.RowLockWait, v.MaxHeapTableSize, v.Isolation = v.TableLockWait, math.MaxInt64, uint8(disk.ReadCommitted)
 	return &follower{replicator: session, replica: r, warned: map[string]time.Time{}}, nil
 }
 

@@ -79,6 +79,7 @@ func (s *Server) connectReplicator(r *replicator, follower bool, kill func()) (*
 	v := session.variables
 	v.Autocommit, v.BigSelects, v.SafeUpdates, v.Completion = true, true, false, 0
 	v.SelectLimit, v.MaxJoinSize, v.Limits.MaxAllowedPacket = math.MaxUint64, math.MaxUint64, largestPacket
+	v.StrictInnoDB = false                 // the origin has accepted the definition
 	v.TableLockWait = 365 * 24 * time.Hour // a backup's read lock must not stop replication
 	v.BinaryLog = s.variables.Number("log_slave_updates") != 0
 	return r, nil
@@ -244,6 +245,9 @@ func (r *replicator) overrideSettings(listed map[string]string) (restore func(),
 }
 
 func (r *replicator) applySetting(name, text string) error {
+	if name == recorder.StopwordsVariable && !r.session.server.Personality().HasInnoDBFulltext() {
+		return nil
+	}
 	value := stringValue(text)
 	if n, err := strconv.ParseUint(text, 10, 64); name == "max_allowed_packet" { // no session can set it
 		r.session.variables.Limits.MaxAllowedPacket = int(min(n, math.MaxInt32))

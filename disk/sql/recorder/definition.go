@@ -106,6 +106,15 @@ func (r *Recorder) definitionContext(d *Definition) []byte {
 	case *ast.CreateView:
 		s.addQuery(q.Query)
 		s.traits &= usesWeek // a view stores only this setting
+	case *ast.CreateTable, *ast.AlterTable:
+		ast.Inspect(q, func(node any) bool {
+			e, isExpr := node.(ast.Expr)
+			if isExpr {
+				s.addExprs(e)
+			}
+			return !isExpr
+		})
+		s.traits = s.traits&(usesWeek|usesDivision) | usesStopwords // for defaults, generated columns and checks
 	case *ast.CreateEvent:
 		s.addExprs(q.At, q.Every, q.Starts, q.Ends)
 	}

@@ -22,6 +22,9 @@ const (
 	largestPacket              = 1 << 30 // max_allowed_packet is listed only if a result has exceeded it
 )
 
+// StopwordsVariable is the one listed setting that MySQL 5.5 does not have.
+const StopwordsVariable = "innodb_ft_enable_stopword"
+
 // unusualSettings returns the value of settingsVariable for a statement that is logged as text.
 func (r *Recorder) unusualSettings(t traits, create *ast.CreateTable) (list []byte) {
 	limits := &r.variables.Limits
@@ -37,6 +40,9 @@ func (r *Recorder) unusualSettings(t traits, create *ast.CreateTable) (list []by
 	if t&usesPassword != 0 && limits.OldPasswords {
 		list = append(list, " old_passwords=ON"...)
 	}
+	if (t&usesStopwords != 0 || create != nil) && r.variables.Text(StopwordsVariable) == "OFF" {
+		list = append(list, " "+StopwordsVariable+"=OFF"...)
+	}
 	if create != nil && create.Like == nil && create.Options.Engine == "" && !r.server.Replicated && r.variables.Engine != r.server.Engine {
 		list = fmt.Appendf(list, " default_storage_engine=%s", r.variables.Engine)
 	}
@@ -51,7 +57,8 @@ func appendSettings(dst []byte, h binlog.Header, list []byte) []byte {
 }
 
 var usualSettings = map[string]string{"group_concat_max_len": fmt.Sprint(usualGroupConcatMaxLen), "div_precision_increment": fmt.Sprint(usualDivPrecisionIncrement),
-	"default_week_format": "0", "old_passwords": "OFF", "sql_auto_is_null": "OFF", "default_storage_engine": "", "max_allowed_packet": fmt.Sprint(largestPacket)}
+	"default_week_format": "0", "old_passwords": "OFF", "sql_auto_is_null": "OFF", "default_storage_engine": "", "max_allowed_packet": fmt.Sprint(largestPacket),
+	StopwordsVariable: "ON"}
 
 // LoggedSettings returns the settings under which a statement ran, given its logged user variables. engine is
 // Server.Engine.

@@ -37,7 +37,8 @@ const (
 	usesWeek
 	usesPassword
 	usesSysdate
-	unrepeatable // it reads something that is neither in the log nor in the tables
+	usesStopwords // it may create a FULLTEXT index
+	unrepeatable  // it reads something that is neither in the log nor in the tables
 
 	unsafe = needsRows - 1
 )

@@ -1,0 +1,125 @@
+// Package staging fills an empty directory so that a server never starts on a partial result. A restore builds its
+// files in a staging directory and then publishes them. A server calls Check before it uses a directory.
+package staging
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"syscall"
+
+	"github.com/pandabeardb/panda/internal/durable"
+)
+
+const (
+	// stagingName is inside the destination, because the destination may be a mount point.
+	stagingName = ".panda-restore"
+	// movingName is a file in the staging directory. It exists while the destination may have only a part of the result.
+	movingName = ".moving"
+)
+
+// Check refuses a directory in which a restore is running or was killed. A server would start there without the data,
+// and without its accounts.
+func Check(dir string) error {
+	if _, err := os.Lstat(filepath.Join(dir, stagingName)); err != nil {
+		return nil // the caller reports a directory that cannot be read
+	}
+	if _, err := os.Lstat(filepath.Join(dir, stagingName, movingName)); err == nil {
+		return fmt.Errorf("%s has only a part of a restore; if the restore is no longer running, empty the directory and repeat it", dir)
+	}
+	if entries, err := otherEntries(dir); err != nil || len(entries) > 0 {
+		return nil
+	}
+	return fmt.Errorf("a restore into %s has not finished; repeat it if it is no longer running, or remove %s to start without data", dir, stagingName)
+}
+
+// otherEntries lists a directory, except for the staging directory and the file system's own entry.
+func otherEntries(dir string) ([]fs.DirEntry, error) {
+	entries, err := os.ReadDir(dir)
+	return slices.DeleteFunc(entries, func(e fs.DirEntry) bool { return e.Name() == "lost+found" || e.Name() == stagingName }), err
+}
+
+// Prepare creates and locks the staging directory. The returned function removes that directory. After a
+// failure, it also removes the destination if Prepare created it.
+func Prepare(dir string, ownerOfParent bool) (staging string, end func(failed bool) error, err error) {
+	entries, err := otherEntries(dir)
+	created := errors.Is(err, fs.ErrNotExist)
+	if err != nil && !created {
+		return "", nil, err
+	}
+	if len(entries) > 0 {
+		return "", nil, fmt.Errorf("%s is not empty: it has %s. A restore replaces nothing; name a new directory, or move this one away", dir, entries[0].Name())
+	}
+	if err := durable.MkdirAll(dir, 0o750); err != nil {
+		return "", nil, err
+	}
+	if parent, err := os.Stat(filepath.Join(dir, "..")); err == nil && created && ownerOfParent && os.Geteuid() == 0 {
+		if owner, ok := parent.Sys().(*syscall.Stat_t); ok {
+			if err := os.Lchown(dir, int(owner.Uid), int(owner.Gid)); err != nil {
+				return "", nil, errors.Join(err, os.Remove(dir))
+			}
+		}
+	}
+	lock, err := os.Open(dir)
+	if err != nil {
+		return "", nil, err
+	}
+	if err := syscall.Flock(int(lock.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); errors.Is(err, syscall.EWOULDBLOCK) {
+		return "", nil, errors.Join(fmt.Errorf("another restore is writing to %s", dir), lock.Close())
+	}
+	staging = filepath.Join(dir, stagingName)
+	if err := cmp.Or(os.RemoveAll(staging), os.Mkdir(staging, 0o700)); err != nil { // a restore that was killed leaves its staging directory behind
+		return "", nil, errors.Join(err, lock.Close())
+	}
+	return staging, func(failed bool) error {
+		defer lock.Close()
+		if _, err := os.Lstat(filepath.Join(staging, movingName)); err == nil {
+			return nil // Check must keep refusing the directory
+		}
+		err := os.RemoveAll(staging)
+		if failed && created {
+			os.Remove(dir) // fails if the directory is not empty
+		}
+		return err
+	}, nil
+}
+
+// Publish moves the entries of `staging`, which is the staging directory or a directory in it, into dir.
+// When run as root, it changes the files' owner to the owner of dir.
+func Publish(staging, dir string) error {
+	info, err := os.Stat(dir)
+	if err != nil {
+		return err
+	}
+	if owner, ok := info.Sys().(*syscall.Stat_t); ok && os.Geteuid() == 0 && owner.Uid != 0 {
+		err := filepath.WalkDir(staging, func(name string, _ fs.DirEntry, err error) error {
+			return cmp.Or(err, os.Lchown(name, int(owner.Uid), int(owner.Gid)))
+		})
+		if err != nil {
+			return err
+		}
+	}
+	entries, err := os.ReadDir(staging)
+	if err != nil {
+		return err
+	}
+	for _, e := range entries {
+		if _, err := os.Lstat(filepath.Join(dir, e.Name())); err == nil {
+			return fmt.Errorf("%s appeared during the restore; has a server started there?", filepath.Join(dir, e.Name()))
+		}
+	}
+	marker := filepath.Join(dir, stagingName, movingName)
+	if err := durable.WriteFile(marker, nil, 0o600); err != nil {
+		return err
+	}
+	for _, e := range entries {
+		if err := durable.Rename(filepath.Join(staging, e.Name()), filepath.Join(dir, e.Name())); err != nil {
+			return fmt.Errorf("%w; empty %s before you repeat the restore", err, dir)
+		}
+	}
+	return cmp.Or(os.Remove(marker), durable.SyncDir(filepath.Dir(marker)))
+}
