@@ -107,7 +107,7 @@ func newQuantified(s *eval.Session, op ast.Op, all, not bool, x eval.Expression,
 			query.typ.Length = eval.IntDigits
 		}
 	} else {
-		query.typ.Nullable = x.Type().Nullable
+		query.typ.Nullable = x.Type().Nullable || types[0].Nullable
 	}
 	if len(cells) > 1 {
 		query.cells = &eval.Row{Items: cells}

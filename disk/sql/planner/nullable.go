@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
@@ -66,6 +67,24 @@ func (n *nullExtended) Eval(ctx *eval.Context) values.Value {
 		return values.Value{}
 	}
 	return n.of.Eval(ctx)
+}
+
+// isSingleGroup reports whether a SELECT has aggregates but no GROUP BY. For empty input it returns a row in which the
+// columns outside the aggregates are NULL.
+func isSingleGroup(q *ast.Select) (found bool) {
+	if len(q.Group) > 0 {
+		return false
+	}
+	visit := func(e ast.Expr) bool {
+		_, aggregate := e.(*ast.Aggregate)
+		found = found || aggregate
+		return !found
+	}
+	for i := range q.Items {
+		ast.Walk(q.Items[i].Expr, visit)
+	}
+	ast.Walk(q.Having, visit)
+	return found
 }
 
 // groupingMakesNull reports whether an item can be NULL, whatever its type says, in a row that grouping creates: a

@@ -311,6 +311,7 @@ func (p *Planner) planSelect(q *ast.Select, outer *scope) (*Select, *scope, erro
 		items = []ast.SelectItem{{Expr: &ast.Literal{Kind: ast.LiteralNull}, Text: "NULL"}}
 	}
 	s.mergesRows = q.Distinct || len(q.Group) > 0
+	s.nullWithoutRows = p.Session.Personality.HasRevisedAggregates() && isSingleGroup(q)
 	if err := s.resolveRollupKeys(q); err != nil {
 		return nil, nil, err
 	}

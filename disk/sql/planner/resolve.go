@@ -52,6 +52,7 @@ type scope struct {
 	hiddenFromSubqueries bool             // subqueries do not see its tables
 	rollup               bool             // the SELECT has WITH ROLLUP, or is a view merged into such a SELECT
 	mergesColumns        bool             // the SELECT can merge a derived table that computes no column
+	nullWithoutRows      bool             // the SELECT returns a row even for empty input; see isSingleGroup
 	mergesRows           bool             // the SELECT has DISTINCT or GROUP BY
 	rollupColumns        []string         // see rollupColumnsOf
 	rollupKeys           []*rollupKey     // see resolveRollupKeys
@@ -208,9 +209,13 @@ func (s *scope) Counting(on bool) (before bool) {
 func (s *scope) columnRef(t *Table, column int) eval.Expression {
 	t.Used[column] = true
 	s.planner.deny(t.CheckColumnPrivilege(column, s.privilege))
+	mayLackRow := s.nullWithoutRows && !s.inAggregate && (s.clause == clauseFields || s.clause == clauseHaving)
 	if t.mergedView != nil {
 		s.planner.deny(t.mergedView.denied[column])
 		s.reads = s.reads.Union(t.mergedView.reads[column])
+		if c, plain := t.mergedView.columns[column].(*eval.Column); plain && mayLackRow {
+			return nullExtend(c, c.Row)
+		}
 		return t.mergedView.columns[column]
 	}
 	c := eval.NewColumn(t.Number, column, &t.Table.Columns[column], t.form())
@@ -218,7 +223,7 @@ func (s *scope) columnRef(t *Table, column int) eval.Expression {
 	c.IsRangeKey = (s.clause == clauseWhere || s.clause == clauseOn) && slices.ContainsFunc(t.Table.Indexes, func(x disk.Index) bool {
 		return len(x.Parts) > 0 && x.Parts[0].Column == column || s.writes && len(s.baseTables) == 1 && slices.ContainsFunc(x.Parts, func(p disk.KeyPart) bool { return p.Column == column })
 	})
-	if t.OuterJoined {
+	if t.OuterJoined || mayLackRow {
 		c.Type().Nullable = true
 	}
 	if s.Session().Personality.IgnoresDisplayWidths() {

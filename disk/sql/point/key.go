@@ -157,7 +157,8 @@ func (p *keyPart) encode(v *values.Value, session *eval.Session) []byte {
 		if info, _ := collation.Lookup(session.Collation); !v.IsASCII() || v.IsBinary() || info.CharMin != 1 || info.ID == collation.Binary || info.Charset == "swe7" {
 			return nil
 		}
-		if p.column.Type == disk.TypeString && collation.IsNoPad(p.column.Collation) && bytes.HasSuffix(v.Bytes(), []byte{' '}) {
+		if p.column.Type == disk.TypeString && collation.IsNoPad(p.column.Collation) &&
+			(bytes.HasSuffix(v.Bytes(), []byte{' '}) || session.Mode&eval.ModePadCharToFullLength != 0) {
 			return nil // the index would ignore the space
 		}
 		return v.Bytes()

@@ -122,6 +122,9 @@ func (b *Builder) encode(p *Part, v *values.Value, t *values.Type) ([]byte, fit)
 			return nil, unknown
 		}
 	}
+	if isReadPadded(p.Definition, b.ctx.Session) {
+		return nil, unknown
+	}
 	const reserve, chunkMax = 32, 64 << 10
 	if cap(b.memory)-len(b.memory) < reserve+len(v.Bytes()) {
 		b.memory = make([]byte, 0, max(min(2*cap(b.memory), chunkMax), 2*reserve+len(v.Bytes())))
