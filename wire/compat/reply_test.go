@@ -92,7 +92,9 @@ func (m *masker) maskPackets(replies []byte) string {
 	var out strings.Builder
 	for len(replies) > 0 {
 		if len(replies) < headerSize || replies[0] != 0x81 {
-			fmt.Fprintf(&out, "no packet: %q\n", replies)
+			for line := range bytes.Lines(replies) { // the server took the connection for a text one
+				fmt.Fprintf(&out, "no packet: %q\n", line)
+			}
 			break
 		}
 		h, rest := replies[:headerSize], replies[headerSize:]

@@ -167,7 +167,7 @@ final class Spy {
         yes(c.touch("touched", 600), "touch");
         no(c.touch("nobody", 600), "touch of what is not there");
         if (binary) {
-            yes(c.set("got", 1, "x"), "set to be got and touched");
+            yes(c.set("got", 3, "x"), "set to be got and touched");
             checks.equal(c.getAndTouch("got", 600).getValue(), "x", "getAndTouch");
             checks.equal(c.getAndTouch("nobody", 600), null, "getAndTouch of what is not there");
         }

@@ -167,7 +167,7 @@ final class XMem {
         checks.equal(c.touch("touched", 600), true, "touch");
         checks.equal(c.touch("nobody", 600), false, "touch of what is not there");
         if (binary) {
-            checks.equal(c.set("got", 1, "x"), true, "set to be got and touched");
+            checks.equal(c.set("got", 3, "x"), true, "set to be got and touched");
             checks.equal(c.getAndTouch("got", 600), "x", "getAndTouch");
             checks.equal(c.getAndTouch("nobody", 600), null, "getAndTouch of what is not there");
         }
