@@ -107,7 +107,7 @@ func evalScheduleTime(h Host, e ast.Expr, what string) (time.Time, error) {
 		return time.Time{}, err
 	}
 	m := v.AsTemporal()
-	if v.IsNull() || !m.HasDate() {
+	if v.IsNull() || !m.HasDate() || m.Year < firstYear {
 		text := []byte("NULL")
 		if !given.IsNull() {
 			text = given.Text(nil)
@@ -117,8 +117,12 @@ func evalScheduleTime(h Host, e ast.Expr, what string) (time.Time, error) {
 	return timeOf(&m, h.Session().Zone), nil
 }
 
+// firstYear is the start of DATETIME's supported range. The year 1 would also be confused with the zero time.Time.
+const firstYear = 1000
+
 func timeOf(m *values.Temporal, zone *time.Location) time.Time {
-	return time.Date(m.Year, time.Month(m.Month), m.Day, m.Hour, m.Minute, m.Second, 0, zone)
+	seconds, _ := m.Unix(zone)
+	return time.Unix(seconds, 0).In(zone)
 }
 
 // intervalMax is the largest interval_value that mysql.event can hold.
@@ -138,7 +142,7 @@ func evalInterval(h Host, e ast.Expr, unit ast.Unit) (int, error) {
 	}
 	m := v.AsTemporal()
 	to := timeOf(&m, time.UTC)
-	n := int(to.Sub(from) / time.Second)
+	n := int(to.Unix() - from.Unix())
 	if seconds := partSeconds(unit); seconds > 0 {
 		n /= seconds
 	} else if n = (m.Year-2000)*12 + m.Month - 1; unit == ast.UnitYear {
@@ -180,7 +184,7 @@ func (d *EventDefinition) Next(after time.Time) (next time.Time, ok bool) {
 	switch {
 	case d.Status != "ENABLED":
 		return next, false
-	case !d.At.IsZero():
+	case !d.At.IsZero() || d.Every == 0:
 		return d.At, d.At.After(after)
 	case after.Before(d.Starts):
 		next = d.Starts
@@ -193,15 +197,14 @@ func (d *EventDefinition) Next(after time.Time) (next time.Time, ok bool) {
 // nextRecurrence returns the first recurrence after the given time, which must not precede the event's start. The
 // schedule follows the local time of the event's zone, so a daily event keeps its hour when the clocks change.
 func (d *EventDefinition) nextRecurrence(after time.Time) time.Time {
-	period := time.Duration(d.Every*partSeconds(d.Unit)) * time.Second
-	if period > 0 && time.Hour%period == 0 { // the event continues through a repeated hour
-		return d.Starts.Add((after.Sub(d.Starts)/period + 1) * period)
+	period, zone := int64(d.Every*partSeconds(d.Unit)), d.Starts.Location() // in seconds: a Duration ends at 292 years
+	if first := d.Starts.Unix(); period > 0 && 3600%period == 0 {           // the event continues through a repeated hour
+		return time.Unix(first+((after.Unix()-first)/period+1)*period, 0).In(zone)
 	}
-	zone := d.Starts.Location()
 	start, now := wallClock(d.Starts), wallClock(after.In(zone))
 	months, passed := 0, 0
 	if period > 0 {
-		passed = int(now.Sub(start) / period)
+		passed = int((now.Unix() - start.Unix()) / period)
 	} else {
 		if months = d.Every; d.Unit == ast.UnitYear {
 			months *= 12
@@ -209,7 +212,7 @@ func (d *EventDefinition) nextRecurrence(after time.Time) time.Time {
 		passed = ((now.Year()-start.Year())*12 + int(now.Month()-start.Month())) / months
 	}
 	for n := passed; ; n++ {
-		local := values.TemporalOf(addMonths(start, n*months).Add(time.Duration(n) * period))
+		local := values.TemporalOf(time.Unix(addMonths(start, n*months).Unix()+int64(n)*period, 0).UTC())
 		if seconds, _ := local.Unix(zone); seconds > after.Unix() {
 			return time.Unix(seconds, 0).In(zone)
 		}

@@ -35,6 +35,9 @@ func TestNext(t *testing.T) {
 		{"EVERY 2 YEAR", "2033-01-01 00:00:00", "2034-01-31 12:00:00"},
 		{"EVERY 1 WEEK STARTS '2031-01-01' ENDS '2031-01-10'", "2030-01-01 00:00:00", "2031-01-01 00:00:00"},
 		{"EVERY 1 WEEK STARTS '2031-01-01' ENDS '2031-01-10'", "2031-01-08 00:00:00", ""},
+		{"EVERY 1 DAY STARTS '1000-01-01 03:00:00'", "2030-01-01 00:00:00", "2030-01-01 03:00:00"},
+		{"EVERY 1 MINUTE STARTS '1026-01-01 00:00:07'", "2030-01-01 00:00:07", "2030-01-01 00:01:07"},
+		{"EVERY 146097 DAY", "2030-02-01 00:00:00", "2430-01-31 12:00:00"},
 		{"EVERY 1 DAY DISABLE", "2030-01-01 00:00:00", ""},
 	} {
 		e, err := event(t, c.schedule)
@@ -56,6 +59,7 @@ func TestNext(t *testing.T) {
 func TestScheduleErrors(t *testing.T) {
 	for schedule, want := range map[string]errno.Code{
 		"AT 'soon'":              errno.WrongValue,
+		"AT '0001-01-01'":        errno.WrongValue,
 		"AT NULL":                errno.WrongValue,
 		"EVERY 0 DAY":            errno.EventIntervalNotPositiveOrTooBig,
 		"EVERY -1 MONTH":         errno.EventIntervalNotPositiveOrTooBig,
@@ -172,4 +176,23 @@ func TestSchedulerOverlapsItsPredecessor(t *testing.T) {
 			t.Errorf("the event ran %v late", at.Sub(due))
 		}
 	})
+}
+
+func TestScheduleTimeInAChangeOfTheClocks(t *testing.T) {
+	for _, c := range []struct {
+		zone  string
+		local values.Temporal
+		want  string
+	}{
+		{"America/New_York", values.Temporal{Year: 2027, Month: 3, Day: 14, Hour: 2, Minute: 30}, "07:00"},
+		{"Europe/Berlin", values.Temporal{Year: 2027, Month: 10, Day: 31, Hour: 2, Minute: 30}, "00:30"},
+	} {
+		zone, err := time.LoadLocation(c.zone)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := timeOf(&c.local, zone).UTC().Format("15:04"); got != c.want {
+			t.Errorf("%s: %s UTC, want %s", c.zone, got, c.want)
+		}
+	}
 }

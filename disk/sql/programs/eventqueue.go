@@ -194,6 +194,9 @@ const heldSleep = 100 * time.Millisecond
 // idleSleep is how long the scheduler sleeps when no event is scheduled.
 const idleSleep = 24 * time.Hour
 
+// clockSleep is how often the scheduler reads the clock while an event is scheduled, since a timer ignores its steps.
+const clockSleep = 5 * time.Second
+
 // Serve calls the callback `turn` for each event that becomes due, until the channel `stop` is closed. The callback
 // receives the updated definition to store, and must return quickly. Its argument `last` means that the event must be
 // dropped after this execution.
@@ -206,7 +209,7 @@ func (e *EventQueue) Serve(stop <-chan struct{}, turn func(d *EventDefinition, l
 			wait = heldSleep
 		}
 		if next != nil {
-			wait = min(time.Until(next.at), wait)
+			wait = min(time.Until(next.at), wait, clockSleep)
 		}
 		timer := time.NewTimer(wait)
 		select {
