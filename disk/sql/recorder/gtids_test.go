@@ -3,6 +3,7 @@ package recorder_test
 import (
 	"errors"
 	"fmt"
+	"path"
 	"slices"
 	"strings"
 	"testing"
@@ -10,6 +11,7 @@ import (
 	"github.com/pandabeardb/panda/disk/binlog"
 	"github.com/pandabeardb/panda/disk/binlog/gtid"
 	"github.com/pandabeardb/panda/disk/datadir"
+	"github.com/pandabeardb/panda/disk/dio"
 	"github.com/pandabeardb/panda/disk/dio/diotest"
 	"github.com/pandabeardb/panda/disk/personality"
 	"github.com/pandabeardb/panda/disk/sql/errno"
@@ -112,8 +114,17 @@ func TestGTIDsOfDeletedLog(t *testing.T) {
 	own, _ := gtid.ParseUUID(ownUUID)
 	folder := newerFolder(t)
 	s := start(t, folder, withGTIDs...)
-	must(t, connect(t, s.Server, "test"), "CREATE TABLE a (n INT); INSERT a VALUES (1)")
+	first, _ := s.BinaryLog().End()
+	stray, err := folder.Open(strings.TrimSuffix(first.File, path.Ext(first.File))+".999998", dio.Create) // the lost file's number gets a seventh digit
+	if err != nil {
+		t.Fatal(err)
+	}
+	stray.Close()
+	must(t, connect(t, s.Server, "test"), "FLUSH BINARY LOGS; FLUSH BINARY LOGS; CREATE TABLE a (n INT); INSERT a VALUES (1)")
 	end, executed := s.BinaryLog().End()
+	if path.Ext(end.File) != ".1000000" {
+		t.Fatalf("the log continues in %s", end.File)
+	}
 	crashed := folder.Crash(diotest.Tears(1)[0])
 	if err := errors.Join(s.close(), folder.Remove(end.File), crashed.Remove(end.File)); err != nil {
 		t.Fatal(err)
