@@ -100,7 +100,7 @@ func (s infoSchemaHost) Gather(q infoschema.Lookup, own func() (infoschema.Rows,
 	if slices.Equal(shards, []int{server.shard}) {
 		return false, nil
 	}
-	question := Question{Lookup: q, Identity: s.securityContext().Identity(), Zone: describeZone(s.evalSession.Zone)}
+	question := Question{Lookup: q, Identity: s.securityContext().Identity(), Zone: describeZone(s.evalSession.Zone, server.Personality())}
 	placement, rows, failures := server.placement(), make([]infoschema.Rows, len(shards)), make([]error, len(shards))
 	var asking sync.WaitGroup
 	for i, shard := range shards {

@@ -57,7 +57,7 @@ func (s *Server) ReplaySettings() ReplaySettings { return s.replaySettings(s.mas
 
 func (s *Server) replaySettings(log *recorder.Server) ReplaySettings {
 	r := ReplaySettings{FoldsNames: s.options.FoldNames, DefaultEngine: s.variables.Text("default_storage_engine"), Complete: true,
-		Variables: map[string]string{}, SysdateIsNow: s.options.SysdateIsNow, SystemZone: describeZone(time.Local),
+		Variables: map[string]string{}, SysdateIsNow: s.options.SysdateIsNow, SystemZone: describeZone(time.Local, s.Personality()),
 		SlaveUpdates: s.variables.Number("log_slave_updates") != 0}
 	for _, name := range replayVariables {
 		r.Variables[name] = s.variables.Text(name)

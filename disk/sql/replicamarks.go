@@ -103,7 +103,7 @@ func (rs *replicaSession) carrySource(g *binlog.Group, kind recorder.GroupKind) 
 // describeDefinition completes the note of DDL that has done its work.
 func (rs *replicaSession) describeDefinition(d *loggedDDL) *replicaNote {
 	s, note := rs.session, rs.note
-	note.Engine, note.Now, note.Zone = s.variables.Engine, s.evalSession.Now.UnixNano(), describeZone(time.Local)
+	note.Engine, note.Now, note.Zone = s.variables.Engine, s.evalSession.Now.UnixNano(), describeZone(time.Local, s.evalSession.Personality)
 	if d == nil {
 		return &note
 	}
@@ -228,7 +228,7 @@ func (s *Server) replicateSystemWrites(change func() error) error {
 	if r == nil {
 		return change()
 	}
-	note := &replicaNote{Catalog: true, Zone: describeZone(time.Local)}
+	note := &replicaNote{Catalog: true, Zone: describeZone(time.Local, r.server.Personality())}
 	r.captured.Store(&note.System)
 	err := change()
 	if r.captured.Store(nil); len(note.System) == 0 {

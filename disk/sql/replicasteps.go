@@ -126,7 +126,7 @@ func (s schemaChange) noteCopy(old, made *planner.Source, origin []int, ordered 
 		return nil
 	}
 	e, v := &s.evalSession, s.variables
-	c := &copySettings{Origin: origin, LostPartitions: lost, Ignore: ignore, Mode: uint64(e.Mode), Now: e.Now.UnixNano(), Zone: describeZone(e.Zone),
+	c := &copySettings{Origin: origin, LostPartitions: lost, Ignore: ignore, Mode: uint64(e.Mode), Now: e.Now.UnixNano(), Zone: describeZone(e.Zone, e.Personality),
 		ExplicitTimestamps: v.ExplicitTimestamps, InsertID: v.InsertID, Step: v.AutoIncrementStep, Offset: v.AutoIncrementOffset, SortLength: v.SortLength}
 	for _, o := range ordered {
 		if column, ok := o.Expr.(*ast.Column); ok { // the other items were added by replicaCopyOrder
