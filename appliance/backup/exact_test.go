@@ -412,8 +412,9 @@ func TestUntilRepeatsDefinitionsAsTheyRan(t *testing.T) {
 		SET innodb_strict_mode = OFF, innodb_ft_enable_stopword = OFF, default_week_format = 3;
 		CREATE TABLE legacy (n INT) ROW_FORMAT=FIXED; CREATE TABLE early (v TEXT, FULLTEXT (v)); CREATE FULLTEXT INDEX f ON late (v);
 		ALTER TABLE w ADD a INT DEFAULT (WEEK(d)); CREATE TABLE g (d DATE, b INT AS (WEEK(d)) STORED);
-		SET innodb_ft_enable_stopword = ON; CREATE TABLE usual (v TEXT, FULLTEXT (v))`)
-	checks := []string{"SELECT * FROM d.w", "SHOW CREATE TABLE d.g", "SELECT COUNT(*) FROM d.legacy"}
+		SET innodb_ft_enable_stopword = ON; CREATE TABLE usual (v TEXT, FULLTEXT (v)); CREATE TABLE k (s CHAR(10), KEY ((CAST(s AS DATE))));
+		SET sql_mode = ''; BEGIN; INSERT INTO k VALUES ('2020-00-00'); SET sql_mode = DEFAULT; COMMIT`)
+	checks := []string{"SELECT COUNT(*) FROM d.k FORCE INDEX (functional_index) WHERE CAST(s AS DATE) > '2000-01-01'", "SELECT * FROM d.w", "SHOW CREATE TABLE d.g", "SELECT COUNT(*) FROM d.legacy"}
 	for _, table := range []string{"early", "late", "usual"} {
 		s.Must("INSERT INTO %s VALUES ('about the')", table)
 		checks = append(checks, "SELECT COUNT(*) FROM d."+table+" WHERE MATCH (v) AGAINST ('about')")

@@ -20,6 +20,8 @@ func (r *RowApplier) ApplyAll(events, cascades []byte) error {
 		switch kind := binlog.TypeOfEvent(event); {
 		case kind == binlog.TableMapEvent:
 			err = r.addTableMap(event)
+		case kind == binlog.QueryEvent && r.control.Parse(event) == nil:
+			r.noteMode(&r.control)
 		case kind.IsRows():
 			cascades, err = r.addWithCascades(event, end, cascades)
 		}

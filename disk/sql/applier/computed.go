@@ -2,9 +2,23 @@ package applier
 
 import (
 	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/binlog"
 	"github.com/pandabeardb/panda/disk/sql/computed"
 	"github.com/pandabeardb/panda/disk/sql/errno"
+	"github.com/pandabeardb/panda/disk/sql/eval"
 )
+
+// modesOfResults are the SQL modes that change the value of an expression.
+const modesOfResults = eval.ModeNoZeroInDate | eval.ModeNoZeroDate | eval.ModeInvalidDates | eval.ModeNoUnsignedSubtraction
+
+// A WriterMode is the sql_mode of the session that has written the current rows.
+type WriterMode struct {
+	Known bool
+	Bits  eval.Mode
+}
+
+// noteMode takes the mode for the following rows from a query event, which is usually their BEGIN.
+func (r *RowApplier) noteMode(q *binlog.Query) { r.mode = WriterMode{true, eval.Mode(q.SQLMode)} }
 
 // computeMissing evaluates the generated columns that an image lacks, and for a new row also the expression defaults.
 // MySQL does not log the values of functional key parts. For a foreign row, it then evaluates the CHECK constraints.
@@ -30,7 +44,12 @@ func (w *rowWriter) computeMissing(e *rowEvent, row [][]byte, isNew bool) (err e
 
 func (w *rowWriter) expressions() *computed.Evaluator {
 	if w.evaluator == nil {
-		w.evaluator = computed.NewEvaluator(w.table, w.form, &w.source.Expressions, w.host.EvalSession())
+		session := w.host.EvalSession()
+		if own := session.Mode; w.mode.Known {
+			session.Mode = own&^modesOfResults | w.mode.Bits&modesOfResults
+			defer func() { session.Mode = own }() // the evaluator has a copy
+		}
+		w.evaluator = computed.NewEvaluator(w.table, w.form, &w.source.Expressions, session)
 	}
 	return w.evaluator
 }

@@ -27,12 +27,15 @@ type ForwardedRows struct {
 	Rewrites   [][2]string
 	SkipErrors ErrorSet
 	TimeZone   string // for Host.SetTimeZone
+	Mode       WriterMode
 }
 
 // Apply applies the events in the shard that holds the affected tables.
 func (f *ForwardedRows) Apply(host RowHost, o RowOptions) error {
 	o.Filter, o.SkipErrors, o.Foreign = Filter{Rewrites: f.Rewrites}, f.SkipErrors, true
-	return NewRowApplier(host, o).ApplyAll(f.Events, nil)
+	rows := NewRowApplier(host, o)
+	rows.mode = f.Mode
+	return rows.ApplyAll(f.Events, nil)
 }
 
 // EventEnd returns the position after the event that is being applied.
@@ -93,7 +96,7 @@ func (r *RowApplier) forward() error {
 	outgoing := r.outgoing
 	r.outgoing = nil
 	for _, o := range outgoing {
-		err := r.forwarder.ForwardRows(o.shard, &ForwardedRows{Events: o.events, Rewrites: r.options.Filter.Rewrites, SkipErrors: r.options.SkipErrors})
+		err := r.forwarder.ForwardRows(o.shard, &ForwardedRows{Events: o.events, Rewrites: r.options.Filter.Rewrites, SkipErrors: r.options.SkipErrors, Mode: r.mode})
 		if err == nil {
 			continue
 		}

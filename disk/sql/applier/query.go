@@ -24,7 +24,7 @@ func (a *Applier) applyQuery(h binlog.Header, event []byte, skip bool) (err erro
 	if err != nil {
 		return err
 	}
-	if q.IsBegin() {
+	if a.rows.noteMode(&q.Query); q.IsBegin() {
 		if q.Text = nil; q.UTF8MB4Collation != 0 {
 			a.host.SetTimeZone(q.TimeZone) // an unknown zone is no error, because hardly any row needs it
 		}

@@ -54,6 +54,8 @@ type RowApplier struct {
 	window  window
 	queue   changeQueue
 	unread  []byte // the rest of the argument of ApplyAll
+	mode    WriterMode
+	control binlog.Query // reused by ApplyAll
 
 	forwarder Forwarder // nil unless the applier's host is a shard
 	outgoing  []outgoingRows

@@ -114,7 +114,9 @@ type pendingTransaction struct {
 	lastCall                int64 // the end of the last successful function call that changed InnoDB
 	unframed                bool  // the cache has one statement that needs no BEGIN
 	createsTable            bool
-	zone                    string          // for BEGIN; see binlog.Dialect.NeedsZone
+	zone                    string // for BEGIN; see binlog.Dialect.NeedsZone
+	mode                    uint64 // for BEGIN: the sql_mode in which a table with expressions was first written
+	hasMode                 bool
 	unlogged                *planner.Source // a table of InnoDB that was written with sql_log_bin = 0
 }
 
@@ -189,6 +191,9 @@ var (
 func (r *Recorder) appendControl(dst, text []byte) []byte {
 	h, q := r.header(), r.query(text)
 	h.Flags, q.TimeZone = binlog.FlagSuppressUse, r.pending.zone
+	if r.pending.hasMode {
+		q.SQLMode = r.pending.mode
+	}
 	if q.BeginsGroup = q.IsBegin(); !q.BeginsGroup && q.UTF8MB4Collation != 0 {
 		q.ExplicitTimestamps = true // which is not written
 	}

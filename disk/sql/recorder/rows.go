@@ -175,6 +175,9 @@ func (r *Recorder) mapTables(s *stream, source *planner.Source) error {
 			s.ids = append(s.ids, r.server.Log.TableID(t.Table))
 		}
 		r.scratch = s.dialect.AppendTableMap(r.scratch, r.header(), s.ids[i], t.Table)
+		if s.dialect.Newer && !r.pending.hasMode && t.Table.HasExpressions() {
+			r.pending.mode, r.pending.hasMode = uint64(r.variables.Mode), true
+		}
 		if r.pending.zone == "" && s.dialect.NeedsZone(t.Table) {
 			r.pending.zone = r.variables.Text("time_zone")
 		}

@@ -52,3 +52,25 @@ func TestDefinitionsOfMySQL8(t *testing.T) {
 	restored := mysqld.StartPanda(t, filepath.Join(folder, "mysql"))
 	expectText(t, restored.Conn, insert+"; "+search, found)
 }
+
+// Followers compute keys and copy tables with the writer's sql_mode and time zone.
+func TestFollowersUseTheWritersSettings(t *testing.T) {
+	testenv.LongOnly(t)
+	c := Start(t, Options{Loopback: true, Args: func(int) []string { return []string{"--mysql-version", "8.4"} }})
+	leader := c.Leader(0)
+	leader.Must(`CREATE DATABASE d; USE d; CREATE TABLE k (id INT PRIMARY KEY, s CHAR(10), KEY f ((CAST(s AS DATE))));
+		SET sql_mode = 'ALLOW_INVALID_DATES', time_zone = 'America/New_York'; INSERT INTO k VALUES (1, '2020-00-00'), (2, '2020-02-31');
+		ALTER TABLE k ADD late VARCHAR(40) DEFAULT (FROM_UNIXTIME(2540000000)); INSERT INTO k (id, s) VALUES (3, '2021-00-00'), (4, '2021-02-31')`)
+	if out := leader.Order("slots", "--check"); !strings.Contains(out, " 0 differences") {
+		t.Errorf("the check says:\n%s", out)
+	}
+	const count = "SELECT COUNT(*) FROM d.k FORCE INDEX (f) WHERE CAST(s AS DATE) > '2000-01-01'"
+	for _, n := range c.Nodes {
+		conn, err := n.Dial(ReadPort)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer conn.Close()
+		expectText(t, conn, count, "4")
+	}
+}
