@@ -18,6 +18,9 @@
 // statements in their order of completion, without waits. That order is then compared with MySQL, too. The steps after a
 // difference are played on new tables.
 //
+// A wait is also unnecessary if the order matters only to generated ids, or to reads that take no locks in MySQL either.
+// TestNeedlessWaits checks the limits of that rule.
+//
 // A failure is excused in two cases. The first is an outcome that MySQL leaves undefined, such as a race between two
 // waiters; this excuse ends as soon as no session waits. The second is a failure that disappears in a replay although
 // panda behaves exactly as before.

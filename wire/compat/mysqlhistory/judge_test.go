@@ -376,7 +376,7 @@ func (c *comparison) judgeMissingWait(p *play, session int, have string) verdict
 		}
 	case sameResult(early.last, have) && slices.Equal(early.tables, p.tables[1]) && slices.EqualFunc(early.others, late.others, sameResult):
 		return needlessWait
-	case sameLate && (sameResult(early.last, late.last) && early.equals(late) || c.orderMattersAnyway(completed, p, session) || c.onlyPlainReadsDiffer(completed, session)):
+	case sameLate && (c.commute(late, early) || c.orderMattersAnyway(completed, p, session) || c.onlyPlainReadsDiffer(completed, session) || c.onlyWeakReadsDiffer(completed, p, session)):
 		return needlessWait
 	case sameLate:
 		last := len(completed) - 1
@@ -388,6 +388,13 @@ func (c *comparison) judgeMissingWait(p *play, session int, have string) verdict
 		}
 	}
 	return missingLock
+}
+
+// commute reports whether two orders of the same transactions have the same effects, apart from generated ids. Those go
+// to the statement that asks first, even for a row that it does not store, and no lock keeps them in commit order.
+func (c *comparison) commute(late, early *effects) bool {
+	return late != nil && early != nil && sameResult(late.last, early.last) && slices.EqualFunc(late.others, early.others, sameResult) &&
+		slices.Equal(c.withoutGeneratedIDs(late.tables), c.withoutGeneratedIDs(early.tables))
 }
 
 // orderMattersAnyway reports whether the order of the open transactions can affect the results, whatever row locks they
@@ -419,6 +426,23 @@ func (c *comparison) onlyPlainReadsDiffer(steps schedule, session int) bool {
 	}
 	late, early := c.replayBothOrders(withoutReads, session)
 	return late.equals(early) && sameResult(late.last, early.last) && c.replay(c.stages[0], session, withOnlyReads) != nil
+}
+
+// copyingWrite matches the writes whose reads take no locks below REPEATABLE READ: INSERT … SELECT, REPLACE … SELECT, and a
+// single-table UPDATE with a subquery.
+var copyingWrite = regexp.MustCompile(`^(insert|replace)[^(]*\([^)]*\) (select|with) |^update \w+ a (\w+ index \(\w*\) )?set .*\(select `)
+
+// onlyWeakReadsDiffer reports whether the order of the transactions matters only to such writes of the other sessions.
+// Unlike orderMattersAnyway, it also applies if those sessions have locking SELECTs, whose results must not change.
+func (c *comparison) onlyWeakReadsDiffer(steps schedule, p *play, session int) bool {
+	var rest schedule
+	begins := transactionStarts(steps)
+	for i, s := range steps {
+		if s.session == session || i < begins[s.session] || !p.isWeak(s.session) || !copyingWrite.MatchString(s.text) {
+			rest = append(rest, s)
+		}
+	}
+	return len(rest) < len(steps) && c.commute(c.replayBothOrders(rest, session))
 }
 
 // completionOrder returns the steps in the order in which they have ended on panda. The victim of a deadlock ends first,

@@ -47,27 +47,6 @@ func TestSchedules(t *testing.T) {
 	}
 }
 
-// A wait is needless if it protects only a subquery that MySQL, too, reads without locks.
-func TestPlainReadsNeedNoLock(t *testing.T) {
-	t.Parallel()
-	s := &schema{tables: []*table{{name: "t0", engine: innoDB}}, definitions: []string{"create table t0 (id int primary key, k int, u int, p int, v int) engine=InnoDB"}}
-	c := &comparison{stages: startPair(t), schema: s}
-	c.stages.both(func(_ int, g *stage) {
-		g.must(s.create())
-		g.connect("use d")
-	})
-	for statement, want := range map[string]bool{
-		"select (select s.v from t0 s where s.id = 40) from t0 where id = 10 for update":            true,
-		"select (select s.v from t0 s where s.id = 40 for update) from t0 where id = 10 for update": false,
-		"select v from t0 where id = 40 for update":                                                 false,
-		"update t0 set v = 9 where id = 40":                                                         false,
-	} {
-		if have := c.onlyPlainReadsDiffer(schedule{{0, "begin"}, {0, statement}, {1, "delete from t0 where id = 40"}}, 1); have != want {
-			t.Errorf("%s: excused: %t, want %t", statement, have, want)
-		}
-	}
-}
-
 // A comparison plays schedules on a pair of servers.
 type comparison struct {
 	stages   pair
