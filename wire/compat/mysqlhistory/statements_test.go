@@ -3,6 +3,7 @@ package mysqlhistory
 import (
 	"cmp"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -10,6 +11,13 @@ import (
 // The statements pin their access paths with index hints and STRAIGHT_JOIN, so that both servers read the same rows in
 // the same order. They read a column that has no index, because MySQL would otherwise scan and lock a whole covering
 // index. Their values come from a small range, so that sessions conflict.
+
+// byAllColumns sorts the rows of one table so that only identical rows tie.
+const byAllColumns = " order by " + columnList
+
+// copiedRowsMax limits an INSERT … SELECT whose rows no key rejects. A trigger that copies a table into itself would
+// otherwise double the table at each firing, and square it with a join.
+const copiedRowsMax = initialRows
 
 // A scope holds the names that a part of a statement may use.
 type scope struct {
@@ -138,7 +146,7 @@ func (g *generator) source(t *table, alias string, in scope) (from, condition st
 		return "v" + t.name + " " + alias, alias + ".id = " + g.key()
 	case 1:
 		rest := scope{readable: in.readable, depth: 2} // a derived table sees no outer column
-		return fmt.Sprintf("(select %s from %s%s) %s", columnList, g.rowsOf(t, "d", rest), pick(g, "", " order by id, k, u, p, v limit 1"), alias), "true"
+		return fmt.Sprintf("(select %s from %s%s) %s", columnList, g.rowsOf(t, "d", rest), pick(g, "", byAllColumns+" limit 1"), alias), "true"
 	}
 	hint, condition := g.filter(t, alias, in)
 	return t.name + " " + alias + " " + hint, condition
@@ -251,12 +259,17 @@ func (g *generator) insertSelect(t *table, in scope) string {
 		second := pick(g, in.readable...)
 		from, readsChild = from+g.joinTo(second), readsChild || second.descendsFrom(t)
 	}
-	if joins || first.partitioned { // MySQL's join buffer and its partitions return rows in a different order
+	limit := ""
+	if !joins && !first.partitioned && g.oneIn(3) {
+		condition, limit = condition+" order by a.v + a.id desc, a.id, a.k, a.p, a.u", " limit 2"
+	} else if joins || first.hasUndefinedOrder() { // MySQL's join buffer also reorders rows
 		condition += " order by a.id, a.k, a.u, a.p, a.v"
-	} else if g.oneIn(3) {
-		condition += " order by a.v + a.id desc, a.id, a.k, a.p, a.u limit 2"
 	}
 	id := g.newID(t, pick(g, "a.id", "a.id % 60 + 5", "a.id % 60 + 1"))
+	if limit == "" && (id == "null" || !t.primaryKey) { // not always, because the mixed format logs a LIMIT as rows
+		limit = fmt.Sprint(" limit ", copiedRowsMax)
+	}
+	condition += limit
 	text := g.insert(t, fmt.Sprintf("select %s, a.k, %s, a.p, %s from %s where %s", id, pick(g, "null", "a.u"), g.integer(in.without(t).with("a.v")), from, condition), "a.v", "a.k")
 	if rest, replaces := strings.CutPrefix(text, "replace"); replaces && readsChild && g.compared { // MySQL's plan decides whether the scan sees the cascades
 		return "insert" + rest
@@ -279,16 +292,25 @@ func (g *generator) assignment(alias string, in scope) string {
 	return fmt.Sprintf("%s.v = (%[1]s.v + %s) %% 50", alias, g.integer(in))
 }
 
+// orderOfChanges returns the ORDER BY that an UPDATE or DELETE needs to be comparable. A MEMORY table keeps the changes
+// that precede an error, and its triggers see the order of the rows.
+func (g *generator) orderOfChanges(t *table) string {
+	if g.compared && t.engine == "MEMORY" {
+		return byAllColumns
+	}
+	return ""
+}
+
 func (g *generator) update(t *table, in scope) string {
 	if in = in.without(t); g.oneIn(10) {
 		target := "v" + t.name
 		if g.compared && !g.mysql8 && in.inProgram && !in.inProcedure && slices.Contains(t.triggers, "update") { // MySQL 5.5.9 would not open the trigger's tables (error 1146)
 			target = t.name
 		}
-		return fmt.Sprintf("update %s a set %s where a.id = %s", target, g.assignment("a", in), g.key())
+		return fmt.Sprintf("update %s a set %s where a.id = %s%s", target, g.assignment("a", in), g.key(), g.orderOfChanges(t))
 	}
 	hint, condition := g.filter(t, "a", in)
-	order := pick(g, "", "", "", " order by id, k, u, p, v limit 1")
+	order := cmp.Or(pick(g, "", "", "", byAllColumns+" limit 1"), g.orderOfChanges(t))
 	if strings.Contains(hint, "primary") && !t.partitioned { // there MySQL 5.5.9 ignores this order
 		order = pick(g, "", "", "", " order by id limit 1", " order by id desc limit 1")
 	}
@@ -320,7 +342,18 @@ func (g *generator) joinedUpdate(t *table, in scope) string {
 	if own != "" && (!g.compared || deferred || column != "a.id" && !strings.HasSuffix(join, " = "+column)) { // MySQL 5.5 would go on joining by the new value
 		sets = own + ", " + sets
 	}
+	if g.compared && first.hasUndefinedOrder() && revealsOrder(t, sets) { // without the LIMIT, MySQL 8.4 would drop the order
+		return fmt.Sprintf("update (select %s from %s a %s where %s%s limit %d) a%s set %s", columnList, first.name, hint, condition, byAllColumns, initialRows, join, sets)
+	}
 	return fmt.Sprintf("update %s a %s%s set %s where %s", first.name, hint, join, sets, condition)
+}
+
+var functionCall = regexp.MustCompile(`\bf\d\(`)
+
+// revealsOrder reports whether the outcome of an assignment to the alias b can depend on the order of the table's rows.
+// New ids may collide with old ones, programs run for each row, and only InnoDB undoes the rows before an error.
+func revealsOrder(t *table, set string) bool {
+	return strings.HasPrefix(set, "b.id") || functionCall.MatchString(set) || slices.Contains(t.triggers, "update") || t.engine != innoDB
 }
 
 // withoutCascades applies to a DELETE that is compared with MySQL. It keeps the DELETE from reading tables that the
@@ -337,7 +370,7 @@ func (g *generator) withoutCascades(in scope, t *table) scope {
 
 func (g *generator) delete(t *table, in scope) string {
 	_, condition := g.filter(t, t.name, g.withoutCascades(in.without(t), t)) // DELETE takes no hint
-	return "delete from " + t.name + " where " + condition + pick(g, "", "", " order by id, k, u, p, v limit 1")
+	return "delete from " + t.name + " where " + condition + cmp.Or(pick(g, "", "", byAllColumns+" limit 1"), g.orderOfChanges(t))
 }
 
 func (g *generator) joinedDelete(t *table, in scope) string {
@@ -351,6 +384,9 @@ func (g *generator) joinedDelete(t *table, in scope) string {
 		targets = pick(g, "a", "b", "a, b")
 	}
 	if g.compared && (t.descendsFrom(first) || first.parent == first || g.mixesEngines && targets == "a, b") { // MySQL deletes from the table `a` during the join
+		targets = "b"
+	}
+	if g.compared && first.hasUndefinedOrder() && slices.Contains(first.triggers, "delete") { // the trigger would reveal that order
 		targets = "b"
 	}
 	return fmt.Sprintf("delete %s from %s a %s%s where %s", targets, first.name, hint, g.joinTo(t), condition)
