@@ -168,6 +168,10 @@ func RunMySQL(c *mysqld.Config, version string, stderr io.Writer) int {
 		fmt.Fprintln(stderr, "panda mysqld: running as root requires --user=root")
 		return config.ExitFailure
 	}
+	if err := c.CheckNotRestoring(); err != nil {
+		fmt.Fprintln(stderr, "panda mysqld:", err)
+		return config.ExitFailure
+	}
 	if c.LogFile != "" {
 		f, err := mysqld.OpenLog(c.LogFile, c.User)
 		if err != nil {

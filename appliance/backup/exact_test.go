@@ -396,11 +396,19 @@ func TestUntilRefusesTimesThatGoBack(t *testing.T) {
 func TestUntilRefusesAStatementFromTheFuture(t *testing.T) {
 	t.Parallel()
 	s := startLogging(t, "--binlog-format=ROW")
-	s.Must("CREATE DATABASE d; USE d; CREATE TABLE t (n INT)")
+	s.Must("CREATE DATABASE d; USE d; CREATE TABLE t (n INT); CREATE TABLE m (n INT) ENGINE=MyISAM")
+	s.Must("CREATE TRIGGER copies AFTER INSERT ON t FOR EACH ROW INSERT INTO m VALUES (NEW.n)")
 	s.backUp()
 	ahead := time.Now().Add(time.Hour)
 	until := s.restoring("--until", ahead.Add(-time.Minute).Format(time.DateTime))
-	s.Must("SET timestamp = %d; INSERT INTO t VALUES (1); SET timestamp = DEFAULT; INSERT INTO t VALUES (2)", ahead.Unix())
+	s.Must("SET timestamp = %d; INSERT INTO t VALUES (1)", ahead.Unix())
+	slow, err := s.As("root") // its statement began before the stop time, and commits twice after it
+	must(t, err)
+	defer slow.Close()
+	must(t, slow.Each("INSERT INTO d.t VALUES (3)", nil))
+	panda(t, 0, until...)
+	s.Must("SET timestamp = DEFAULT; INSERT INTO t VALUES (2)")
+	must(t, os.RemoveAll(s.at("restored")))
 	wantRefusal(t, "may have used SET timestamp", until...)
 }
 
@@ -413,7 +421,8 @@ func TestUntilRepeatsDefinitionsAsTheyRan(t *testing.T) {
 		CREATE TABLE legacy (n INT) ROW_FORMAT=FIXED; CREATE TABLE early (v TEXT, FULLTEXT (v)); CREATE FULLTEXT INDEX f ON late (v);
 		ALTER TABLE w ADD a INT DEFAULT (WEEK(d)); CREATE TABLE g (d DATE, b INT AS (WEEK(d)) STORED);
 		SET innodb_ft_enable_stopword = ON; CREATE TABLE usual (v TEXT, FULLTEXT (v)); CREATE TABLE k (s CHAR(10), KEY ((CAST(s AS DATE))));
-		SET sql_mode = ''; BEGIN; INSERT INTO k VALUES ('2020-00-00'); SET sql_mode = DEFAULT; COMMIT`)
+		SET sql_mode = ''; CREATE TRIGGER lenient AFTER INSERT ON legacy FOR EACH ROW INSERT INTO k VALUES ('2020-00-00');
+		SET sql_mode = DEFAULT; BEGIN; INSERT INTO usual VALUES (''); SAVEPOINT a; INSERT INTO legacy VALUES (1); COMMIT`)
 	checks := []string{"SELECT COUNT(*) FROM d.k FORCE INDEX (functional_index) WHERE CAST(s AS DATE) > '2000-01-01'", "SELECT * FROM d.w", "SHOW CREATE TABLE d.g", "SELECT COUNT(*) FROM d.legacy"}
 	for _, table := range []string{"early", "late", "usual"} {
 		s.Must("INSERT INTO %s VALUES ('about the')", table)
@@ -430,13 +439,16 @@ func TestUntilRepeatsDefinitionsAsTheyRan(t *testing.T) {
 func TestNoServerStartsOnAKilledRestore(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	must(t, os.Mkdir(filepath.Join(dir, ".panda-restore"), 0o700))
+	must(t, os.Mkdir(filepath.Join(dir, ".panda-restoring"), 0o700))
 	for code, args := range map[int][]string{
 		71: {"serve", "--config", os.DevNull, "--data", dir, "--mysql"},
-		1:  {"mysqld", "--no-defaults", "--user=root", "--datadir=" + dir, "--skip-networking"},
+		1:  {"mysqld", "--no-defaults", "--user=root", "--datadir=" + dir, "--skip-networking", "--log-error=log"},
 	} {
 		if out := panda(t, code, args...); !strings.Contains(out, "has not finished") {
 			t.Errorf("%s says: %s", args[0], out)
 		}
+	}
+	if entries, _ := os.ReadDir(dir); len(entries) != 1 {
+		t.Errorf("the restore cannot be repeated beside %v", entries)
 	}
 }

@@ -71,6 +71,7 @@ type logPlayer struct {
 	replayer   *sql.Replayer
 	event      []byte
 	format     binlog.Format // of the current file
+	serverID   uint32        // of the server that wrote the current file
 	current    gtid.ID       // of the current transaction
 	executed   gtid.Accumulator
 	sums       *logfiles.Verifier // of the current file
@@ -234,7 +235,7 @@ func (l *logPlayer) checkEnd(torn, isLast bool) error {
 // checkStart checks that a file with this format description continues from the last event of the previous file.
 func (l *logPlayer) checkStart(h *binlog.Header) error {
 	format, err := binlog.ParseFormat(l.event)
-	l.format = format
+	l.format, l.serverID = format, h.ServerID
 	switch waited := int64(h.Timestamp) - int64(l.last.Timestamp); {
 	case err != nil || l.reached.File == "":
 		l.origin = format.Origin

@@ -147,7 +147,7 @@ func (r *restorer) build(fill func() error) (err error) {
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, end(err != nil)) }()
+	defer func() { err = errors.Join(err, end(err)) }()
 	r.staging = dir
 	if err := cmp.Or(fill(), r.ctx.Err()); err != nil {
 		return err

@@ -39,9 +39,9 @@ func readFirstHeader(path string) (h binlog.Header, err error) {
 	return binlog.ParseHeader(header)
 }
 
-// checkLaterCommits refuses to stop at l.event if the rest of its file has a commit from before the stop time. That
-// happens after SET timestamp, or when the clock is set back. A connection's first commit after the stop proves
-// nothing, because a commit carries the start time of its statement.
+// checkLaterCommits refuses to stop at l.event if a connection's commits in the rest of its file go back to before
+// the stop time. That happens after SET timestamp, or when the clock is set back. Different connections cannot be
+// compared, because a commit carries the start time of its statement. A slave logs those of its master as one connection.
 func (l *logPlayer) checkLaterCommits(stop *binlog.Header, end mysqld.Position) error {
 	if !l.log.seen.IsZero() {
 		return nil
@@ -55,7 +55,7 @@ func (l *logPlayer) checkLaterCommits(stop *binlog.Header, end mysqld.Position) 
 	if _, err := file.Seek(int64(at), io.SeekStart); err != nil {
 		return err
 	}
-	in, committed := bufio.NewReaderSize(file, copyBytes), map[uint32]bool{}
+	in, committed := bufio.NewReaderSize(file, copyBytes), map[uint32]uint32{} // the time of each connection's last commit
 	var event []byte
 	var q binlog.Query
 	for known := false; l.ctx.Err() == nil; {
@@ -69,14 +69,14 @@ func (l *logPlayer) checkLaterCommits(stop *binlog.Header, end mysqld.Position) 
 			known = q.Parse(l.format.Trim(event)) == nil
 			commits = string(q.Text) == "COMMIT"
 		}
-		if !commits || !known {
+		if !commits || !known || h.ServerID != l.serverID {
 			continue
 		}
-		if committed[q.ThreadID] && int64(h.Timestamp)+1 < l.log.time.Unix() {
+		if h.Timestamp < committed[q.ThreadID] && int64(h.Timestamp)+1 < l.log.time.Unix() {
 			return l.inexact(fmt.Sprintf("the log reaches the --until time at %s, but continues with earlier times; "+
 				"a session may have used SET timestamp, or the clock was set back, so give --until a position instead", l.applied))
 		}
-		committed[q.ThreadID] = true
+		committed[q.ThreadID] = h.Timestamp
 	}
 	return l.ctx.Err()
 }

@@ -31,6 +31,9 @@ type initialization struct {
 // initialize initializes the data directory if it is empty or incomplete.
 func (e *Entry) initialize(in *initialization) error {
 	dir, inputs := in.config.DataDir, strings.Join(givenInputs(in.scriptFolder), ", ")
+	if err := in.config.CheckNotRestoring(); err != nil {
+		return err
+	}
 	names, err := listFiles(dir)
 	switch {
 	case err != nil:

@@ -1,12 +1,14 @@
 package mysqld
 
 import (
+	"cmp"
 	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
 	"log/slog"
 	"os"
+	"path/filepath"
 	"strconv"
 	"sync"
 	"sync/atomic"
@@ -47,12 +49,21 @@ type Server struct {
 // when a client shuts the server down.
 func Open(c *Config, stop func()) (*Server, error) { return open(c, nil, slog.Default(), stop) }
 
+// CheckNotRestoring refuses a data directory that a restore has not finished, also as a part of a node's data folder.
+// Call it before creating any file there, because a restore needs an empty directory.
+func (c *Config) CheckNotRestoring() error {
+	if c.DataDir == "" {
+		return nil
+	}
+	return cmp.Or(staging.Check(c.DataDir), staging.Check(filepath.Join(c.DataDir, "..")))
+}
+
 // open is like Open, but also takes a log and the tables of other protocols. The tables may be nil.
 func open(c *Config, others *virtual.Schema, log *slog.Logger, stop func()) (m *Server, err error) {
 	if c.DataDir == "" {
 		return nil, errors.New("no data directory was named: --datadir=DIR")
 	}
-	if err := staging.Check(c.DataDir); err != nil {
+	if err := c.CheckNotRestoring(); err != nil {
 		return nil, err
 	}
 	encryption, err := c.loadTLS()

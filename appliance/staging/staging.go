@@ -13,37 +13,36 @@ import (
 	"github.com/pandabeardb/panda/internal/durable"
 )
 
+// The staging directory is inside the destination, because the destination may be a mount point. It exists until the
+// result is complete.
 const (
-	// stagingName is inside the destination, because the destination may be a mount point.
-	stagingName = ".panda-restore"
-	// movingName is a file in the staging directory. It exists while the destination may have only a part of the result.
-	movingName = ".moving"
+	stagingName = ".panda-restoring"
+	formerName  = ".panda-restore" // earlier releases started servers beside it, so it proves nothing
 )
 
-// Check refuses a directory in which a restore is running or was killed. A server would start there without the data,
-// and without its accounts.
+// Check refuses a directory in which a restore is running or has not finished. A server would start there without the
+// data, and without its accounts.
 func Check(dir string) error {
 	if _, err := os.Lstat(filepath.Join(dir, stagingName)); err != nil {
 		return nil // the caller reports a directory that cannot be read
 	}
-	if _, err := os.Lstat(filepath.Join(dir, stagingName, movingName)); err == nil {
-		return fmt.Errorf("%s has only a part of a restore; if the restore is no longer running, empty the directory and repeat it", dir)
-	}
-	if entries, err := otherEntries(dir); err != nil || len(entries) > 0 {
-		return nil
-	}
-	return fmt.Errorf("a restore into %s has not finished; repeat it if it is no longer running, or remove %s to start without data", dir, stagingName)
+	return fmt.Errorf("a restore into %s has not finished (%s exists); if it is no longer running, empty the directory and repeat the restore", dir, stagingName)
 }
 
-// otherEntries lists a directory, except for the staging directory and the file system's own entry.
+// otherEntries lists a directory, except for staging directories and the file system's own entry.
 func otherEntries(dir string) ([]fs.DirEntry, error) {
 	entries, err := os.ReadDir(dir)
-	return slices.DeleteFunc(entries, func(e fs.DirEntry) bool { return e.Name() == "lost+found" || e.Name() == stagingName }), err
+	return slices.DeleteFunc(entries, func(e fs.DirEntry) bool {
+		return e.Name() == "lost+found" || e.Name() == stagingName || e.Name() == formerName
+	}), err
 }
 
-// Prepare creates and locks the staging directory. The returned function removes that directory. After a
-// failure, it also removes the destination if Prepare created it.
-func Prepare(dir string, ownerOfParent bool) (staging string, end func(failed bool) error, err error) {
+// errPartial means that the destination has only a part of the result.
+var errPartial = errors.New("empty the directory before you repeat the restore")
+
+// Prepare creates and locks the staging directory. The returned function takes the restore's error, and removes that
+// directory unless Publish has moved only a part. After a failure, it also removes a destination that Prepare created.
+func Prepare(dir string, ownerOfParent bool) (staging string, end func(failure error) error, err error) {
 	entries, err := otherEntries(dir)
 	created := errors.Is(err, fs.ErrNotExist)
 	if err != nil && !created {
@@ -70,16 +69,16 @@ func Prepare(dir string, ownerOfParent bool) (staging string, end func(failed bo
 		return "", nil, errors.Join(fmt.Errorf("another restore is writing to %s", dir), lock.Close())
 	}
 	staging = filepath.Join(dir, stagingName)
-	if err := cmp.Or(os.RemoveAll(staging), os.Mkdir(staging, 0o700)); err != nil { // a restore that was killed leaves its staging directory behind
+	if err := cmp.Or(os.RemoveAll(filepath.Join(dir, formerName)), os.RemoveAll(staging), durable.MkdirAll(staging, 0o700)); err != nil { // a restore that was killed leaves its staging directory behind
 		return "", nil, errors.Join(err, lock.Close())
 	}
-	return staging, func(failed bool) error {
+	return staging, func(failure error) error {
 		defer lock.Close()
-		if _, err := os.Lstat(filepath.Join(staging, movingName)); err == nil {
-			return nil // Check must keep refusing the directory
+		if errors.Is(failure, errPartial) {
+			return nil
 		}
-		err := os.RemoveAll(staging)
-		if failed && created {
+		err := cmp.Or(os.RemoveAll(staging), durable.SyncDir(dir))
+		if failure != nil && created {
 			os.Remove(dir) // fails if the directory is not empty
 		}
 		return err
@@ -110,14 +109,10 @@ func Publish(staging, dir string) error {
 			return fmt.Errorf("%s appeared during the restore; has a server started there?", filepath.Join(dir, e.Name()))
 		}
 	}
-	marker := filepath.Join(dir, stagingName, movingName)
-	if err := durable.WriteFile(marker, nil, 0o600); err != nil {
-		return err
-	}
 	for _, e := range entries {
 		if err := durable.Rename(filepath.Join(staging, e.Name()), filepath.Join(dir, e.Name())); err != nil {
-			return fmt.Errorf("%w; empty %s before you repeat the restore", err, dir)
+			return fmt.Errorf("%w; %w", err, errPartial)
 		}
 	}
-	return cmp.Or(os.Remove(marker), durable.SyncDir(filepath.Dir(marker)))
+	return nil
 }
