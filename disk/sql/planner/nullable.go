@@ -69,6 +69,30 @@ func (n *nullExtended) Eval(ctx *eval.Context) values.Value {
 	return n.of.Eval(ctx)
 }
 
+// asNullable returns an expression with the same value and a nullable type. It does not change e, which is shared.
+func asNullable(e eval.Expression) eval.Expression {
+	if e.Type().Nullable || eval.IsConstant(e) {
+		return e
+	}
+	if c, ok := e.(*eval.Column); ok {
+		return nullExtend(c, c.Row)
+	}
+	n := &nullableValue{of: e, typ: *e.Type()}
+	n.typ.Nullable = true
+	return n
+}
+
+type nullableValue struct {
+	of  eval.Expression
+	typ values.Type
+}
+
+func (n *nullableValue) Operands() []eval.Expression         { return []eval.Expression{n.of} }
+func (n *nullableValue) Type() *values.Type                  { return &n.typ }
+func (n *nullableValue) Volatility() eval.Volatility         { return eval.PerRow }
+func (n *nullableValue) Print(b *strings.Builder)            { eval.Print(b, n.of) }
+func (n *nullableValue) Eval(ctx *eval.Context) values.Value { return n.of.Eval(ctx) }
+
 // isSingleGroup reports whether a SELECT has aggregates but no GROUP BY. For empty input it returns a row in which the
 // columns outside the aggregates are NULL.
 func isSingleGroup(q *ast.Select) (found bool) {

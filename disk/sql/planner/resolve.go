@@ -213,8 +213,8 @@ func (s *scope) columnRef(t *Table, column int) eval.Expression {
 	if t.mergedView != nil {
 		s.planner.deny(t.mergedView.denied[column])
 		s.reads = s.reads.Union(t.mergedView.reads[column])
-		if c, plain := t.mergedView.columns[column].(*eval.Column); plain && mayLackRow {
-			return nullExtend(c, c.Row)
+		if mayLackRow {
+			return asNullable(t.mergedView.columns[column])
 		}
 		return t.mergedView.columns[column]
 	}
@@ -249,7 +249,9 @@ func (s *scope) columnRef(t *Table, column int) eval.Expression {
 	if t.mergedColumns != nil {
 		e := t.mergedColumn(c)
 		reads, _ := tablesRead(e)
-		s.reads = s.reads.Union(reads)
+		if s.reads = s.reads.Union(reads); mayLackRow {
+			return asNullable(t.withDeclaredType(e, column))
+		}
 		return t.withDeclaredType(e, column)
 	}
 	s.reads.Add(t.Number)
