@@ -1,6 +1,8 @@
 package applier
 
 import (
+	"bytes"
+
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/binlog"
 	"github.com/pandabeardb/panda/disk/sql/computed"
@@ -17,8 +19,20 @@ type WriterMode struct {
 	Bits  eval.Mode
 }
 
-// noteMode takes the mode for the following rows from a query event, which is usually their BEGIN.
-func (r *RowApplier) noteMode(q *binlog.Query) { r.mode = WriterMode{true, eval.Mode(q.SQLMode)} }
+// noteMode takes the mode for the following rows from the query event that begins their group.
+func (r *RowApplier) noteMode(q *binlog.Query) {
+	if q.IsBegin() || bytes.HasPrefix(q.Text, []byte("XA START")) {
+		r.mode = WriterMode{true, eval.Mode(q.SQLMode)}
+	}
+}
+
+// applyTo returns a session's mode, changed so that expressions give the writer's results.
+func (m WriterMode) applyTo(own eval.Mode) eval.Mode {
+	if !m.Known {
+		return own
+	}
+	return own&^modesOfResults | m.Bits&modesOfResults
+}
 
 // computeMissing evaluates the generated columns that an image lacks, and for a new row also the expression defaults.
 // MySQL does not log the values of functional key parts. For a foreign row, it then evaluates the CHECK constraints.
@@ -44,12 +58,7 @@ func (w *rowWriter) computeMissing(e *rowEvent, row [][]byte, isNew bool) (err e
 
 func (w *rowWriter) expressions() *computed.Evaluator {
 	if w.evaluator == nil {
-		session := w.host.EvalSession()
-		if own := session.Mode; w.mode.Known {
-			session.Mode = own&^modesOfResults | w.mode.Bits&modesOfResults
-			defer func() { session.Mode = own }() // the evaluator has a copy
-		}
-		w.evaluator = computed.NewEvaluator(w.table, w.form, &w.source.Expressions, session)
+		w.evaluator = computed.NewEvaluator(w.table, w.form, &w.source.Expressions, w.host.EvalSession())
 	}
 	return w.evaluator
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/binlog"
 	"github.com/pandabeardb/panda/disk/sql/errno"
+	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/variables"
 )
 
@@ -220,6 +221,9 @@ func (r *RowApplier) Flush() error {
 func (r *RowApplier) applyPending() (described, cause error) {
 	w := &r.writer
 	w.begin(r)
+	session := r.host.EvalSession() // the recorder passes its mode on
+	defer func(own eval.Mode) { session.Mode = own }(session.Mode)
+	session.Mode = r.mode.applyTo(session.Mode)
 	for i := range r.pending {
 		e := &r.pending[i]
 		switch err := w.open(e.table); {

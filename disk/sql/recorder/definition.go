@@ -94,7 +94,8 @@ func (r *Recorder) definitionContext(d *Definition) []byte {
 	if d.InsertID != 0 {
 		return binlog.AppendIntVar(nil, r.header(), binlog.InsertID, d.InsertID)
 	}
-	if r.server.Replicated {
+	create, _ := d.Tree.(*ast.CreateTable)
+	if _, alters := d.Tree.(*ast.AlterTable); r.server.Replicated && create == nil && !alters { // only restores repeat a cluster's DDL as text
 		return nil
 	}
 	var s summary
@@ -118,7 +119,6 @@ func (r *Recorder) definitionContext(d *Definition) []byte {
 	case *ast.CreateEvent:
 		s.addExprs(q.At, q.Every, q.Starts, q.Ends)
 	}
-	create, _ := d.Tree.(*ast.CreateTable)
 	return r.appendUserVariables(appendSettings(nil, r.header(), r.unusualSettings(s.traits, create)), s.variables)
 }
 

@@ -115,7 +115,7 @@ type pendingTransaction struct {
 	unframed                bool  // the cache has one statement that needs no BEGIN
 	createsTable            bool
 	zone                    string // for BEGIN; see binlog.Dialect.NeedsZone
-	mode                    uint64 // for BEGIN: the sql_mode in which a table with expressions was first written
+	mode                    uint64 // for BEGIN: the sql_mode in which a table with a functional key was first written
 	hasMode                 bool
 	unlogged                *planner.Source // a table of InnoDB that was written with sql_log_bin = 0
 }

@@ -100,6 +100,9 @@ func (r *Recorder) addRow(s *stream, source *planner.Source, before, after [][]b
 	if len(images) > binlog.EventSizeMax-tableMapBytesMax {
 		return errEventTooLarge
 	}
+	if columns := source.Table.Columns; !r.pending.hasMode && after != nil && columns[len(columns)-1].Functional {
+		r.pending.mode, r.pending.hasMode = uint64(r.session.Mode), true
+	}
 	flags := r.rowsFlags()
 	if s.source != source || s.header.Type != kind || s.flags != flags || s.cache.Len()-s.start+int64(len(images)) > int64(r.server.RowEventBytes) {
 		if err := s.closeRows(0); err != nil {
@@ -175,9 +178,6 @@ func (r *Recorder) mapTables(s *stream, source *planner.Source) error {
 			s.ids = append(s.ids, r.server.Log.TableID(t.Table))
 		}
 		r.scratch = s.dialect.AppendTableMap(r.scratch, r.header(), s.ids[i], t.Table)
-		if s.dialect.Newer && !r.pending.hasMode && t.Table.HasExpressions() {
-			r.pending.mode, r.pending.hasMode = uint64(r.variables.Mode), true
-		}
 		if r.pending.zone == "" && s.dialect.NeedsZone(t.Table) {
 			r.pending.zone = r.variables.Text("time_zone")
 		}
