@@ -30,7 +30,8 @@ public class Scripts {
       locks(r);
       counters(r);
       collections(r);
-      say("keys", r.getKeys().count());
+      // Redisson's own latches and timeouts come and go with time.
+      say("keys", r.getKeys().getKeysStream().filter(name -> !name.matches(".*(_latch|rwlock_timeout).*")).sorted().toList());
     } catch (Exception e) {
       e.printStackTrace();
       System.exit(1);
