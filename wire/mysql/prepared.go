@@ -103,11 +103,12 @@ func (c *conn) execute(p []byte) error {
 		return err
 	}
 	defer s.forgetLong()
+	bound := len(p) >= executeHead && s.bind(p[executeHead:]) // the client does not send the types again, even after an error
 	if s.broken != nil {
 		return s.broken
 	}
 	s.closeCursor()
-	if len(p) < executeHead || !s.bind(p[executeHead:]) {
+	if !bound {
 		return errno.New(errno.WrongArguments, "mysqld_stmt_execute")
 	}
 	r := c.beginReply(true)
