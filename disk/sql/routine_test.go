@@ -43,3 +43,15 @@ func TestRoutinesAreKept(t *testing.T) {
 		t.Errorf("the procedure: %s", have)
 	}
 }
+
+// A program is compiled once, so no value of a session or of the clock may be folded into it.
+func TestProgramsReadTheirCallersSession(t *testing.T) {
+	g := newHouse(t).guest("test")
+	g.run("CREATE TABLE t (a INT)", "")
+	g.run("CREATE FUNCTION lacks_database() RETURNS INT RETURN DATABASE() IS NULL", "")
+	g.run("CREATE FUNCTION is_current(v CHAR(20)) RETURNS INT RETURN v REGEXP CONCAT('^INV-', YEAR(NOW()))", "")
+	g.run("CREATE PROCEDURE p() BEGIN INSERT INTO t VALUES (1), (2); IF NULLIF(ROW_COUNT(), 0) IS NULL THEN DELETE FROM t; END IF; END", "")
+	g.run("CALL p()", "")
+	g.run("SET timestamp = 1000000000", "")
+	g.run("SELECT lacks_database(), is_current('INV-2001-7'), COUNT(*) FROM t", "0|1|2")
+}

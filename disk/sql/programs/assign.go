@@ -1,6 +1,7 @@
 package programs
 
 import (
+	"bytes"
 	"cmp"
 	"errors"
 	"slices"
@@ -23,15 +24,18 @@ func (c *compiler) compileExpr(e ast.Expr) *expression {
 	if c.noMemory != nil || ast.Find(e, needsHost) {
 		return v
 	}
-	compiled, err := expressions.Compile(e, &localResolver{c.program, c.scope, c.settings.Session})
+	session := c.settings.Session
+	folded := session.PlanTimeValues
+	compiled, err := expressions.Compile(e, &localResolver{c.program, c.scope, session})
+	frozen := session.PlanTimeValues != folded && ast.Find(e, mayReadSession) // all sessions share the program
 	if failure, ok := errors.AsType[*errno.Error](err); ok && failure.Code == errno.OutOfResources {
 		c.noMemory = err
-	} else if err == nil && eval.ColumnCount(compiled) == 1 {
+	} else if err == nil && !frozen && eval.ColumnCount(compiled) == 1 {
 		v.compiled = compiled // on any other error, the Host compiles it again at run time and reports the error
 	}
 	v.readsClock = ast.Find(e, func(call *ast.Call) bool { return slices.Contains(clockFunctions, strings.ToLower(call.Name)) })
 	v.divides = ast.Find(e, func(b *ast.Binary) bool { return b.Op == ast.OpDivide })
-	v.extraScale = c.settings.Session.Limits.DivPrecisionIncrement
+	v.extraScale = session.Limits.DivPrecisionIncrement
 	return v
 }
 
@@ -49,6 +53,17 @@ func needsHost(node any) bool {
 		})
 	case *ast.UserVariable, *ast.Assign, *ast.SystemVariable, *ast.Query, *ast.Parameter:
 		return true
+	}
+	return false
+}
+
+// mayReadSession reports whether a node's value may depend on the session or the clock.
+func mayReadSession(node any) bool {
+	switch node := node.(type) {
+	case *ast.Call, *ast.Cast:
+		return true
+	case *ast.Literal:
+		return node.Temporal != 0 || bytes.ContainsAny(node.Text, ":") // it may have an offset
 	}
 	return false
 }
