@@ -35,7 +35,7 @@ func (s *Session) privilegeChecker() *privilege.Checker {
 		} else if s.server.variables.Number("activate_all_roles_on_login") != 0 {
 			r.ActivateAllRoles()
 		}
-		s.privileges = privilegeCache{snapshot: a, limits: r.Limits(), checker: &privilege.Checker{Personality: s.server.Personality(), SecurityContext: r, ViewQuery: s.viewQuery, IsTemporary: s.isTemporary}}
+		s.privileges = privilegeCache{snapshot: a, limits: r.Limits(), checker: &privilege.Checker{Personality: s.server.Personality(), SecurityContext: r, FindView: s.findView, IsTemporary: s.isTemporary}}
 	}
 	s.privileges.checker.Schema = s.schema
 	return s.privileges.checker
@@ -45,9 +45,9 @@ func (s *Session) isTemporary(schema, name string) bool {
 	return s.tempTables[tempKey(schema, name)] != nil
 }
 
-func (s *Session) viewQuery(schema, name string) *ast.Query {
+func (s *Session) findView(schema, name string) *planner.Source {
 	if source, err := s.server.tables.Open(schema, name); err == nil && source.View != nil {
-		return source.View.Query
+		return source
 	}
 	return nil
 }
@@ -133,6 +133,14 @@ func currentAccount(s *Session) frm.Account {
 func (s *Session) checkDefiner(d frm.Account) error {
 	if r := s.securityContext(); r != nil {
 		return r.CheckDefiner(d.User, d.Host)
+	}
+	return nil
+}
+
+// checkOwner checks that the session may alter or drop an object that has the given stored definer.
+func (s schemaChange) checkOwner(user, host string) error {
+	if r := s.securityContext(); r != nil {
+		return r.CheckOwner(accounts.NewName(user, host))
 	}
 	return nil
 }

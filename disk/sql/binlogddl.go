@@ -214,15 +214,32 @@ func (l *sessionLog) describe(statement ast.Statement, parameters []values.Value
 			return nil, nil
 		}
 		d.advice = true
-	case *ast.Admin: // only statements that change a table's files are logged
-		if q.Local || q.Action != ast.AdminAnalyze && q.Action != ast.AdminOptimize && q.Action != ast.AdminRepair {
-			return nil, nil
-		}
-		d.advice = true
+	case *ast.Admin:
+		return l.describeMaintenance(d, q, isUnknownToSlaves), nil
 	default:
 		return l.describeProgram(d, statement)
 	}
 	return d, nil
+}
+
+// describeMaintenance returns nil unless a statement changes a table's files. It omits from a REPAIR the temporary tables
+// that slaves lack, because they would rebuild the permanent tables of those names.
+func (l *sessionLog) describeMaintenance(d *loggedDDL, q *ast.Admin, isUnknownToSlaves func(*ast.TableName) bool) *loggedDDL {
+	if q.Local || q.Action != ast.AdminAnalyze && q.Action != ast.AdminOptimize && q.Action != ast.AdminRepair {
+		return nil
+	}
+	if d.advice = true; q.Action != ast.AdminRepair || !slices.ContainsFunc(q.Tables, isUnknownToSlaves) {
+		return d
+	}
+	var known []string
+	for _, t := range slices.DeleteFunc(slices.Clone(q.Tables), isUnknownToSlaves) {
+		known = append(known, l.QualifiedName(t))
+	}
+	if known == nil {
+		return nil
+	}
+	d.Text = l.toClient(strings.Join(append([]string{"REPAIR TABLE", strings.Join(known, ",")}, q.Options...), " ") + generatedSuffix)
+	return d
 }
 
 func usesZone(q *ast.CreateTable) bool {

@@ -63,6 +63,9 @@ func (s schemaChange) alterEvent(q *ast.CreateEvent, schema string) error {
 	if old == nil {
 		return errno.New(errno.EventDoesNotExist, q.Name)
 	}
+	if err := s.checkOwner(programs.SplitDefiner(old.Definer)); err != nil {
+		return err
+	}
 	changed := *old
 	if err := changed.Alter(&programHost{session: s.Session}, q); err != nil {
 		return err
@@ -123,6 +126,9 @@ func (s schemaChange) dropEvent(q *ast.DropEvent) error {
 			return nil
 		}
 		return errno.New(errno.EventDoesNotExist, q.Name)
+	}
+	if err := s.checkOwner(programs.SplitDefiner(d.Definer)); err != nil {
+		return err
 	}
 	return s.server.events.DropEvent(s.server, d)
 }

@@ -92,7 +92,7 @@ func planExplained(p *planner.Planner, q *ast.Explain) (plan *planner.Query, cha
 			change.Tables, err = modify.DeleteTargets(c, nil)
 		}
 		for _, t := range change.Tables {
-			err = cmp.Or(err, p.CheckDelete(t))
+			err = cmp.Or(err, p.CheckTargetNotInSubquery(t, "DELETE"))
 		}
 	default:
 		plan, err = p.PlanQuery(q.Query)

@@ -38,6 +38,9 @@ func (r adminHost) CheckView(view *planner.Source) (why []string) {
 }
 
 func (r adminHost) Rebuild(schema, name string) (rows int64, err error) {
+	if r.session.isTemporary(schema, name) {
+		return 0, admin.ErrTemporaryTable
+	}
 	source, err := r.session.schemaChange().lockForDrop(schema, name)
 	if err != nil {
 		return 0, err
@@ -51,7 +54,7 @@ func (r adminHost) Rebuild(schema, name string) (rows int64, err error) {
 // noteRepair records, for a later restore, that a repair may drop rows or accept damaged ones. Replaying REPAIR TABLE
 // would not repeat that change, because it would find no damage.
 func (r adminHost) noteRepair(schema, name string) {
-	if !r.session.isTemporary(schema, name) && !recorder.IsLogTable(schema, name) {
+	if !recorder.IsLogTable(schema, name) {
 		r.session.server.NoteUnloggedChange("REPAIR TABLE has rebuilt " + schema + "." + name + " from the readable contents of its files")
 	}
 }

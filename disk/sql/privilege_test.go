@@ -152,3 +152,43 @@ func TestEventsNeedEventPrivilege(t *testing.T) {
 		run("maker", "EXECUTE s", "1290 The MySQL server is running with the --read-only option so it cannot execute this statement")
 	})
 }
+
+// TestMultiTableDeleteThroughNestedViews checks the privilege on an inner view, which MySQL does not check in this form
+// of DELETE.
+func TestMultiTableDeleteThroughNestedViews(t *testing.T) {
+	server, err := sql.Open(sqltest.New())
+	if err == nil {
+		err = server.OpenAccounts(true)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer server.Close()
+	users := map[string]*sql.Session{}
+	run := func(user, statement, want string) {
+		t.Helper()
+		if users[user] == nil {
+			if users[user], err = connected(server, user, server.NextID()); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if have := answered(users[user], statement); !strings.HasPrefix(have, want) {
+			t.Errorf("%s: %s, want %s", statement, have, want)
+		}
+	}
+	for _, statement := range []string{
+		"CREATE DATABASE shop", "CREATE DATABASE own", "CREATE TABLE shop.base (id INT)", "INSERT INTO shop.base VALUES (1), (2)",
+		"CREATE VIEW shop.ro AS SELECT * FROM shop.base", "GRANT SELECT ON shop.ro TO app@localhost", "GRANT ALL ON own.* TO app@localhost",
+	} {
+		run("root", statement, "ok")
+	}
+	const remove = "DELETE x FROM w AS x JOIN w AS y ON x.id < y.id"
+	run("app", "USE own", "ok")
+	run("app", "CREATE VIEW w AS SELECT * FROM shop.ro", "ok")
+	run("app", "DELETE w FROM w", "1356")
+	run("app", remove, "1356")
+	run("root", "SELECT COUNT(*) FROM shop.base", "ok 2")
+	run("root", "GRANT DELETE ON shop.ro TO app@localhost", "ok")
+	run("app", remove, "ok")
+	run("root", "SELECT COUNT(*) FROM shop.base", "ok 1")
+}

@@ -69,7 +69,8 @@ func (s *Session) writesPermanentData(statement ast.Statement) bool {
 	case *ast.LockTables:
 		return slices.ContainsFunc(q.Tables, func(t ast.LockedTable) bool { return t.Write && permanent(t.Table) })
 	case *ast.Admin:
-		return (q.Action == ast.AdminOptimize || q.Action == ast.AdminRepair) && slices.ContainsFunc(q.Tables, permanent)
+		storesStatistics := q.Action == ast.AdminAnalyze && s.evalSession.Personality.HasDictionaryCatalog() && !s.onlyReads() && !s.txn.IsReadOnly()
+		return (q.Action == ast.AdminOptimize || q.Action == ast.AdminRepair || storesStatistics) && slices.ContainsFunc(q.Tables, permanent)
 	case *ast.SetStatement:
 		return slices.ContainsFunc(q.Items, func(a ast.Assignment) bool { return a.Kind == ast.AssignPassword })
 	}

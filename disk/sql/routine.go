@@ -102,6 +102,9 @@ func (s schemaChange) dropRoutine(q *ast.DropRoutine) error {
 	if r == nil {
 		return s.noteOrError(q.IfExists, errno.New(errno.SpDoesNotExist, programs.KindOf(q.Function), schema+"."+q.Name))
 	}
+	if err := s.checkOwner(programs.SplitDefiner(r.Definer)); err != nil {
+		return err
+	}
 	if err := s.server.deleteRoutine(r); err != nil {
 		return err
 	}
@@ -143,6 +146,9 @@ func (s schemaChange) dropPrograms(schema string) (err error) {
 func (s schemaChange) alterRoutine(q *ast.AlterRoutine) error {
 	r, err := s.findRoutine(ast.CallProcedure{Schema: q.Schema, Name: q.Name}, q.Function)
 	if err != nil {
+		return err
+	}
+	if err := s.checkOwner(programs.SplitDefiner(r.Definer)); err != nil {
 		return err
 	}
 	changed := r.Altered(&q.Options, s.evalSession.Now.Local())

@@ -157,7 +157,7 @@ func (s *Session) execDelete(q *ast.Delete, parameters []values.Value, out Outpu
 		return err
 	}
 	for _, t := range tables {
-		if err := p.CheckDelete(t); err != nil {
+		if err := p.CheckTargetNotInSubquery(t, "DELETE"); err != nil {
 			return err
 		}
 	}

@@ -176,6 +176,9 @@ func (s schemaChange) dropViews(q *ast.DropView) error {
 				return errno.New(errno.NonuniqTable, name)
 			}
 			views = append(views, [2]string{schema, name})
+			if view := s.findView(schema, name); view != nil {
+				return s.checkOwner(view.View.Definition.Definer.User, view.View.Definition.Definer.Host)
+			}
 			return nil
 		})
 		for i := 0; i < len(views) && err == nil; i++ {

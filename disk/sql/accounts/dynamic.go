@@ -86,6 +86,11 @@ func (r *SecurityContext) CheckSystemUsers(names ...Name) error {
 	return nil
 }
 
+// CheckOwner requires SYSTEM_USER for changing an object whose definer has that privilege, or a role that has it.
+func (r *SecurityContext) CheckOwner(definer Name) error {
+	return r.CheckSystemUsers(r.accounts.withInherited([]Name{definer})...)
+}
+
 func (a *Accounts) hasSystemUser(names []Name) bool {
 	return slices.ContainsFunc(a.dynamic, func(g dynamicGrant) bool { return g.privilege == SystemUser && slices.Contains(names, g.to) })
 }

@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -34,7 +35,11 @@ func MaintainTables(s Session, q *ast.Admin, schema string) (columns []results.C
 		}
 		rebuilt := int64(0)
 		if q.Action == ast.AdminRepair && slices.Contains(q.Options, "use_frm") {
-			if rebuilt, err = s.Rebuild(in, t.Name); err != nil && !errno.IsNoSuchTable(err) {
+			if rebuilt, err = s.Rebuild(in, t.Name); errors.Is(err, ErrTemporaryTable) {
+				said("error", "Cannot repair temporary table from .frm file")
+				rows[len(rows)-1][0] = stringValue(t.Name) // MySQL omits the database here
+				continue
+			} else if err != nil && !errno.IsNoSuchTable(err) {
 				return nil, nil, err
 			}
 		}

@@ -1,12 +1,17 @@
 package admin
 
 import (
+	"errors"
+
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/planner"
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
+
+// ErrTemporaryTable means that a table has no .frm file to be rebuilt from.
+var ErrTemporaryTable = errors.New("the table is temporary")
 
 // A Session provides the tables and the connection state that these statements need.
 type Session interface {
@@ -27,6 +32,7 @@ type Session interface {
 	// NullsEqual reports whether index statistics treat all NULLs as equal.
 	NullsEqual() bool
 	// Rebuild recreates the files of a MyISAM table from its definition and its rows, and returns the number of rows.
+	// It returns ErrTemporaryTable if the name is that of a temporary table.
 	Rebuild(schema, name string) (rows int64, err error)
 	// ReclaimSpace frees the space of a MyISAM table's deleted rows. The caller must look the table up again
 	// afterwards.

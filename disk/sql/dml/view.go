@@ -124,11 +124,6 @@ func ResolveViewInsert(find func(schema, name string) (*planner.Source, error), 
 				return nil, nil, nil, err
 			}
 		}
-		if q.Replace {
-			if err := planner.CheckColumnPrivileges(p.Privileges, source, below, nil, planner.Delete); err != nil {
-				return nil, nil, nil, err
-			}
-		}
 		above = below
 		q.Table = &ast.TableName{Schema: source.Schema, Name: source.Name}
 	}

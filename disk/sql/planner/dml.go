@@ -331,7 +331,7 @@ func (c *ModifyPlan) SingleDeleteTarget() (*Table, error) {
 	return c.Select.namedTables[0].deleteBaseTable()
 }
 
-// deleteBaseTable returns the base table that a DELETE from t affects. t may be a view.
+// deleteBaseTable returns the base table that a DELETE from t affects, if the privileges allow it. t may be a view.
 func (t *Table) deleteBaseTable() (base *Table, err error) {
 	if t.mergedView == nil {
 		base = t
@@ -349,15 +349,7 @@ func (t *Table) deleteBaseTable() (base *Table, err error) {
 	if base == nil || base.Derived != nil {
 		return nil, errno.New(errno.NonUpdatableTable, t.Alias, "DELETE")
 	}
-	return base, nil
-}
-
-// CheckDelete returns an error if the statement may not delete rows from a table.
-func (p *Planner) CheckDelete(t *Table) error {
-	if err := t.CheckAnyPrivilege(Delete); err != nil {
-		return err
-	}
-	return p.CheckTargetNotInSubquery(t, "DELETE")
+	return base, t.checkDeletePrivilege(base)
 }
 
 // DeleteTargets returns the tables from which a DELETE removes rows. `room` may be nil.

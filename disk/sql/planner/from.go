@@ -125,7 +125,9 @@ func (s *scope) resolveTableName(r *ast.TableName, in *joinNest) (fromNames, err
 	case source.View.Mergeable() && !s.rollsUpComputedColumn(source.View): // ROLLUP can set only real columns to NULL, not computed ones
 		shown, err := s.mergeView(source, alias, in)
 		if err == nil {
-			s.tables[len(s.tables)-1].HasAlias = r.Alias != ""
+			t = s.tables[len(s.tables)-1]
+			t.HasAlias = r.Alias != ""
+			s.checkReadPrivilege(t)
 		}
 		return shown, err
 	default:
@@ -137,13 +139,7 @@ func (s *scope) resolveTableName(r *ast.TableName, in *joinNest) (fromNames, err
 		return fromNames{}, err
 	}
 	t.HasAlias = r.Alias != ""
-	if !s.writes {
-		use := Read
-		if p.QualifyNames && p.viewDepth == 0 && s.outer == nil {
-			use = Any
-		}
-		p.deny(t.CheckAnyPrivilege(use))
-	}
+	s.checkReadPrivilege(t)
 	return s.addTable(t, in)
 }
 

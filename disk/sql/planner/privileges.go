@@ -1,10 +1,12 @@
 package planner
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/sql/ast"
+	"github.com/pandabeardb/panda/disk/sql/errno"
 )
 
 // A Privilege is a set of operations that a statement performs on a table or a column.
@@ -81,15 +83,54 @@ func (t *Table) initPrivileges(p *Planner) {
 	}
 }
 
-// checkUpdatePrivilege checks UPDATE on a column and, for a view, on the column of its base table.
+// checkUpdatePrivilege checks UPDATE on a column and, for a view, on what the column stands for in every view below it
+// and in the base table.
 func (t *Table) checkUpdatePrivilege(column int, base *Table, at int) error {
-	if err := t.CheckAnyPrivilege(Update); err != nil {
+	if err := t.CheckAnyPrivilege(Update); err != nil && !t.planner.Session.Personality.HasRevisedPrivileges() { // MySQL 8 names the column
 		return err
 	}
 	if err := t.CheckColumnPrivilege(column, Update); err != nil || base == t {
 		return err
 	}
-	return base.CheckColumnPrivilege(at, Update)
+	below := t.stepTowards(base)
+	var refused error
+	for i := range below.Table.Columns { // a view may expose the column under several names, each of which changes it
+		if table, other, _ := below.BaseColumn(i); table == base && other == at {
+			if refused = below.checkUpdatePrivilege(i, base, at); refused == nil {
+				return nil
+			}
+		}
+	}
+	return cmp.Or[error](refused, errno.New(errno.NonUpdatableTable, t.Alias, "UPDATE"))
+}
+
+// checkDeletePrivilege checks DELETE on a table or, for a view, on the view, every view below it and the base table.
+func (t *Table) checkDeletePrivilege(base *Table) error {
+	if err := t.CheckAnyPrivilege(Delete); err != nil || base == t {
+		return err
+	}
+	return t.stepTowards(base).checkDeletePrivilege(base)
+}
+
+// stepTowards returns the table or view, of those that a merged view names, through which it reads a base table.
+func (t *Table) stepTowards(base *Table) *Table {
+	for _, below := range t.mergedView.from {
+		if below.baseTables().Has(base.Number) {
+			return below
+		}
+	}
+	panic("BUG: a merged view does not read its base table")
+}
+
+// checkReadPrivilege checks a table or view in FROM, whose rows are counted even if no column is read.
+func (s *scope) checkReadPrivilege(t *Table) {
+	p, use := s.planner, Read
+	if p.QualifyNames && p.viewDepth == 0 && s.outer == nil {
+		use = Any
+	}
+	if !s.writes {
+		p.deny(t.CheckAnyPrivilege(use))
+	}
 }
 
 // RequirePrivilege sets the privilege that column references need from now on.
@@ -111,9 +152,18 @@ func (p *Planner) ValuePrivileges(q *ast.Insert) Privilege {
 	return p.insertPrivileges(q)
 }
 
-// CheckInsertPrivileges checks that an INSERT may assign the columns of a table or view.
+// CheckInsertPrivileges checks that an INSERT may assign the columns of a table or view, and that a REPLACE may delete
+// its rows.
 func (p *Planner) CheckInsertPrivileges(source *Source, all []disk.Column, q *ast.Insert) error {
-	g := p.Privileges
+	g, use := p.Privileges, Insert
+	if q.Replace {
+		use |= Delete
+	}
+	if g != nil && use&^g.TablePrivileges(source) != 0 {
+		if err := g.CheckColumn(source, "", use); err != nil {
+			return err
+		}
+	}
 	switch {
 	case g != nil && len(q.Columns) == 0 && Insert&^g.TablePrivileges(source) != 0 && p.Session.Personality.HasRevisedPrivileges(): // even VALUES () assigns every column
 		for i := range all {

@@ -23,6 +23,7 @@ type mergedView struct {
 	columns []eval.Expression
 	reads   []TableSet
 	denied  []error  // per column, the privilege error of the view's definer
+	from    []*Table // the tables and views that its FROM clause names
 	tables  TableSet // its base tables
 	first   int      // the number of the leftmost base table, which contributes to every row of the view
 }
@@ -189,7 +190,7 @@ func (s *scope) mergeView(source *Source, alias string, in *joinNest) (fromNames
 	if err != nil {
 		return fromNames{}, err
 	}
-	t.mergedView.first = inner.baseTables[0].Number
+	t.mergedView.from, t.mergedView.first = inner.tables, inner.baseTables[0].Number
 	for _, real := range inner.baseTables {
 		t.mergedView.tables.Add(real.Number)
 		real.inMergedView = true

@@ -16,8 +16,8 @@ type Checker struct {
 	*accounts.SecurityContext
 	Schema      string
 	Personality personality.Personality
-	// ViewQuery returns the query of a view, or nil if the name is not a view.
-	ViewQuery func(schema, name string) *ast.Query
+	// FindView returns a view, or nil if the name is not a view.
+	FindView func(schema, name string) *planner.Source
 	// IsTemporary reports whether a name is a temporary table of the session.
 	IsTemporary func(schema, name string) bool
 
@@ -51,9 +51,9 @@ func (g *Checker) needsNoPrivileges(schema, _ string) bool {
 }
 
 // ownsTable reports whether a name needs no privileges, because it is a temporary table. It is only for statements in
-// which such a table hides the permanent one.
+// which such a table hides the permanent one. It never does inside a view.
 func (g *Checker) ownsTable(schema, name string) bool {
-	return g.Personality.HasRevisedPrivileges() && g.IsTemporary(g.resolveSchema(schema), name)
+	return g.Personality.HasRevisedPrivileges() && g.outerView == nil && g.IsTemporary(g.resolveSchema(schema), name)
 }
 
 // withoutOwn omits the tables that ownsTable reports.
@@ -78,7 +78,7 @@ func (g *Checker) CheckLock(source *planner.Source) error {
 
 // TablePrivileges returns the access that is allowed to all columns of a table.
 func (g *Checker) TablePrivileges(source *planner.Source) (use planner.Privilege) {
-	if g.needsNoPrivileges(source.Schema, source.Name) || g.outerView == nil && g.ownsTable(source.Schema, source.Name) {
+	if g.needsNoPrivileges(source.Schema, source.Name) || g.ownsTable(source.Schema, source.Name) {
 		return fullAccess
 	}
 	all, _ := g.OnTable(source.Schema, source.Name)
@@ -124,19 +124,26 @@ func (g *Checker) checkAnyAccess(source *planner.Source, name string, have accou
 
 // ForView returns the checker for a view's underlying tables, with the privileges of its definer or of the invoker.
 func (g *Checker) ForView(view *planner.Source) (planner.PrivilegeChecker, error) {
+	switch below := g.insideView(view); {
+	case below.SecurityContext != nil:
+		return below, nil
+	case g.Global&accounts.Super == 0:
+		return nil, g.Denied()
+	}
+	definer := view.View.Definition.Definer
+	return nil, errno.New(errno.NoSuchUser, definer.User, definer.Host)
+}
+
+// insideView is like ForView, but returns a checker without a security context if the definer does not exist.
+func (g *Checker) insideView(view *planner.Source) *Checker {
 	below := *g
 	if below.outerView == nil {
 		below.outerView = view
 	}
 	if d := view.View.Definition; d != nil && d.Security != 0 {
-		if below.SecurityContext = g.ForDefiner(d.Definer.User, d.Definer.Host); below.SecurityContext == nil {
-			if g.Global&accounts.Super == 0 {
-				return nil, g.Denied()
-			}
-			return nil, errno.New(errno.NoSuchUser, d.Definer.User, d.Definer.Host)
-		}
+		below.SecurityContext = g.ForDefiner(d.Definer.User, d.Definer.Host)
 	}
-	return &below, nil
+	return &below
 }
 
 // CheckSchemaAccess returns an error unless some privilege is held in a database.

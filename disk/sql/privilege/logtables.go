@@ -21,13 +21,11 @@ func CheckLogTables(statement ast.Statement, schema string, written func(table s
 		if isLogTable(q.Table, schema) {
 			return errno.New(errno.CantLockLogTable)
 		}
-	case *ast.Update, *ast.Delete, *ast.LockTables, *ast.LoadData:
+	case *ast.Delete:
+		return checkWrittenTables(deletedTables(q, schema), schema)
+	case *ast.Update, *ast.LockTables, *ast.LoadData:
 		_, tables := TargetsInto(new([1]*ast.TableName), statement)
-		for _, t := range tables {
-			if isLogTable(t, schema) {
-				return errno.New(errno.CantLockLogTable)
-			}
-		}
+		return checkWrittenTables(tables, schema)
 	case *ast.CreateTrigger:
 		if t := q.Table; t.Schema == "mysql" || t.Schema == "" && schema == "mysql" {
 			return errno.New(errno.NoTriggersOnSystemSchema)
@@ -44,6 +42,15 @@ func CheckLogTables(statement ast.Statement, schema string, written func(table s
 		}
 	case *ast.RenameTable:
 		return checkRenameLogTable(q, schema, written)
+	}
+	return nil
+}
+
+func checkWrittenTables(tables []*ast.TableName, schema string) error {
+	for _, t := range tables {
+		if isLogTable(t, schema) {
+			return errno.New(errno.CantLockLogTable)
+		}
 	}
 	return nil
 }

@@ -69,7 +69,7 @@ func (g *Checker) checkShowCreate(q *ast.Show) error {
 	if all, _ := g.OnTable(schema, q.Name); all&accounts.TablePrivileges == 0 {
 		return g.DeniedTable("SHOW", q.Name)
 	}
-	if g.ViewQuery(schema, q.Name) != nil {
+	if g.FindView(schema, q.Name) != nil {
 		return g.RequireTable(accounts.ShowView, schema, q.Name)
 	}
 	return nil

@@ -7,11 +7,10 @@ import (
 
 	"github.com/pandabeardb/panda/disk/sql/accounts"
 	"github.com/pandabeardb/panda/disk/sql/ast"
-	"github.com/pandabeardb/panda/disk/sql/errno"
 )
 
 // CheckStatement checks the privileges that follow from a statement's AST alone. The planner checks what the
-// statement reads, and routines and triggers are checked once they are found.
+// statement reads and writes once it has resolved the names, and routines and triggers are checked once they are found.
 func (g *Checker) CheckStatement(statement ast.Statement) error {
 	switch q := statement.(type) {
 	case *ast.SelectStatement:
@@ -38,7 +37,8 @@ func (g *Checker) CheckStatement(statement ast.Statement) error {
 		return g.checkSelect(q.Query)
 	case *ast.Update:
 		_, changed := TargetsInto(new([1]*ast.TableName), q)
-		if len(changed) > 1 { // an unqualified column may belong to any of the tables; the planner checks the table that has it
+		_, joins := q.From.(*ast.Join)
+		if len(changed) > 1 || joins && g.Personality.HasRevisedPrivileges() { // the planner checks the table that has the column
 			changed = slices.DeleteFunc(changed, func(t *ast.TableName) bool { return g.requireOnAnyColumn(accounts.Update, t) != nil })
 		}
 		if err := g.requireOnAnyColumn(accounts.Update, changed...); err != nil {
@@ -138,11 +138,13 @@ func (g *Checker) checkDDL(statement ast.Statement) error {
 func (g *Checker) checkAdministrative(statement ast.Statement) error {
 	switch q := statement.(type) {
 	case *ast.LockTables:
-		for i := range q.Tables {
-			if err := g.checkLockTables(g.withoutOwn(q.Tables[i].Table)...); err != nil {
+		_, tables := Targets(q)
+		for _, t := range g.withoutOwn(tables...) {
+			if err := g.checkLockTables(t); err != nil {
 				return err
 			}
 		}
+		return g.checkLockedViews(g.withoutOwn(tables...))
 	case *ast.Flush:
 		for _, what := range q.What {
 			if err := g.RequireGlobalOr(accounts.Reload, flushPrivileges[what]...); err != nil {
@@ -182,7 +184,7 @@ func (g *Checker) checkAdministrative(statement ast.Statement) error {
 		if slices.ContainsFunc(q.Items, func(a ast.Assignment) bool { return a.Scope == ast.ScopeGlobal }) {
 			return g.RequireGlobalOr(accounts.Super, accounts.SystemVariablesAdmin)
 		}
-		if slices.ContainsFunc(q.Items, IsRestricted) {
+		if slices.ContainsFunc(q.Items, g.isRestricted) {
 			return g.RequireGlobalOr(accounts.Super, accounts.SystemVariablesAdmin, accounts.SessionVariablesAdmin)
 		}
 	}
@@ -201,9 +203,23 @@ var superOnlyVariables = map[string]bool{
 	"sql_log_bin": true, "sql_log_off": true, "binlog_format": true, "binlog_direct_non_transactional_updates": true, "pseudo_thread_id": true,
 }
 
-// IsRestricted reports whether an assignment needs a privilege even if it sets only the session's value.
+// binlogVariables shape the session's events in the binary log. MySQL 8 restricts them as well.
+var binlogVariables = map[string]bool{
+	"binlog_row_image": true, "binlog_row_value_options": true, "binlog_rows_query_log_events": true,
+	"binlog_transaction_compression": true, "binlog_transaction_compression_level_zstd": true,
+	"immediate_server_version": true, "original_server_version": true, "original_commit_timestamp": true,
+	"pseudo_replica_mode": true, "pseudo_slave_mode": true,
+}
+
+// IsRestricted reports whether an assignment needs a privilege, in some personality, even if it sets only the session's
+// value.
 func IsRestricted(a ast.Assignment) bool {
-	return a.Kind == ast.AssignSystem && superOnlyVariables[strings.ToLower(a.Name)]
+	name := strings.ToLower(a.Name)
+	return a.Kind == ast.AssignSystem && (superOnlyVariables[name] || binlogVariables[name])
+}
+
+func (g *Checker) isRestricted(a ast.Assignment) bool {
+	return IsRestricted(a) && (g.Personality.HasRevisedPrivileges() || superOnlyVariables[strings.ToLower(a.Name)])
 }
 
 func (g *Checker) checkLockTables(tables ...*ast.TableName) error {
@@ -260,10 +276,7 @@ func (g *Checker) checkDefiner(definer *ast.Account) error {
 
 // checkDelete requires DELETE, and SELECT as well for a multi-table DELETE.
 func (g *Checker) checkDelete(q *ast.Delete) error {
-	if !q.MultiTable {
-		return g.requireOnTables(accounts.Delete, g.withoutOwn(q.Tables...)...)
-	}
-	if err := g.requireOnTables(accounts.Delete, g.withoutOwn(resolveAliases(q.Tables, q.From)...)...); err != nil {
+	if err := g.requireOnTables(accounts.Delete, g.withoutOwn(deletedTables(q, g.Schema)...)...); err != nil || !q.MultiTable {
 		return err
 	}
 	return g.checkSelectFrom(q.From)
@@ -365,30 +378,6 @@ func (g *Checker) checkCreateView(q *ast.CreateView) error {
 		}
 		return nil
 	})
-}
-
-// checkExplain requires, for each view, either SHOW VIEW on the view or SELECT on its underlying tables.
-func (g *Checker) checkExplain(q *ast.Explain) error {
-	if err := g.checkSelect(q.Query); err != nil {
-		return err
-	}
-	if q.Change != nil {
-		if err := g.CheckStatement(q.Change); err != nil {
-			return err
-		}
-	}
-	isUnreadable := func(t *ast.TableName) bool {
-		return g.ownsTable(t.Schema, t.Name) || g.requireOnAnyColumn(accounts.Select, t) != nil
-	}
-	hidesTables := func(t *ast.TableName) bool {
-		schema := g.resolveSchema(t.Schema)
-		all, _ := g.OnTable(schema, t.Name)
-		return all&accounts.ShowView == 0 && (q.Change != nil || !isUnreadable(t)) && ast.Find(g.ViewQuery(schema, t.Name), isUnreadable)
-	}
-	if ast.Find(q, hidesTables) {
-		return errno.New(errno.ViewNoExplain)
-	}
-	return nil
 }
 
 func (g *Checker) checkMaintenance(q *ast.Admin) error {

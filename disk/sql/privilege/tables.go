@@ -1,6 +1,7 @@
 package privilege
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -45,17 +46,31 @@ func updatedTables(q *ast.Update) (changed []*ast.TableName) {
 	return changed
 }
 
-// resolveAliases returns the tables in FROM that the given names or aliases refer to.
-func resolveAliases(names []*ast.TableName, from ast.TableRef) (tables []*ast.TableName) {
-	eachTable(from, func(t *ast.TableName) error {
-		called := func(n *ast.TableName) bool {
-			return n.Schema == "" && strings.EqualFold(n.Name, t.Alias) || t.Alias == "" && strings.EqualFold(n.Name, t.Name) && (n.Schema == "" || n.Schema == t.Schema)
+// deletedTables returns the tables from which a DELETE removes rows. It omits a target that FROM lacks, which the
+// planner reports.
+func deletedTables(q *ast.Delete, schema string) []*ast.TableName {
+	if !q.MultiTable {
+		return q.Tables
+	}
+	return appendNamed(nil, q.Tables, q.From, schema)
+}
+
+// appendNamed appends the tables in FROM that the given names or aliases refer to.
+func appendNamed(tables, names []*ast.TableName, from ast.TableRef, schema string) []*ast.TableName {
+	switch t := from.(type) {
+	case *ast.Join:
+		return appendNamed(appendNamed(tables, names, t.Left, schema), names, t.Right, schema)
+	case *ast.TableName:
+		refersToTable := func(n *ast.TableName) bool {
+			if t.Alias != "" {
+				return n.Schema == "" && n.Name == t.Alias
+			}
+			return n.Name == t.Name && strings.EqualFold(cmp.Or(n.Schema, schema), cmp.Or(t.Schema, schema))
 		}
-		if slices.ContainsFunc(names, called) {
-			tables = append(tables, t)
+		if slices.ContainsFunc(names, refersToTable) {
+			return append(tables, t)
 		}
-		return nil
-	})
+	}
 	return tables
 }
 
