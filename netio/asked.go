@@ -112,12 +112,20 @@ func (l *loop) Alarm(atMS int64) {
 		return
 	}
 	l.alarmMS = atMS
-	wait := time.Duration(max(atMS-l.server.clock.NowMS(), 0)) * time.Millisecond
+	wait := alarmWait(atMS, l.server.clock.NowMS())
 	if l.alarm == nil {
 		l.alarm = time.AfterFunc(wait, func() { l.postSafely(l.dueTask) })
 	} else {
 		l.alarm.Reset(wait)
 	}
+}
+
+// alarmWaitMSMax limits one wait of the timer, because a client's timeout may exceed the 292 years of a time.Duration.
+// Core.Due sets the alarm again.
+const alarmWaitMSMax = 3600_000
+
+func alarmWait(atMS, nowMS int64) time.Duration {
+	return time.Duration(min(max(atMS-nowMS, 0), alarmWaitMSMax)) * time.Millisecond
 }
 
 // The method `due` resumes the sessions whose deadline has passed.
