@@ -41,7 +41,7 @@ type Conn struct {
 
 	held bool // Throttle has paused reading
 
-	idleSince atomic.Int64 // in ns; 0 while a request runs
+	idleSince atomic.Int64 // see monotonicNS; 0 while a request runs
 	idleMax   atomic.Int64
 	yielded   time.Time // when the goroutine last yielded to the scheduler
 
@@ -98,7 +98,7 @@ const yieldTime = 4 * time.Millisecond
 // linger waits briefly for another request, and reports whether one has arrived.
 func (c *Conn) linger() bool {
 	now := time.Now()
-	c.idleSince.Store(now.UnixNano())
+	c.idleSince.Store(monotonicNS(now))
 	if now.Sub(c.yielded) > yieldTime {
 		c.yielded = now
 		runtime.Gosched()
@@ -127,12 +127,17 @@ func (c *Conn) WriteTimeout(d time.Duration) { c.raw.SetWriteTimeout(d) }
 // IdleTimeout sets how long the connection may stay without a request; 0 means no limit. It is checked once per second.
 func (c *Conn) IdleTimeout(d time.Duration) { c.idleMax.Store(int64(d)) }
 
-func (c *Conn) overdue(now int64) bool {
+var processStart = time.Now()
+
+// monotonicNS converts a time to a number that a step of the system clock does not affect. It is never 0.
+func monotonicNS(t time.Time) int64 { return int64(t.Sub(processStart)) + 1 }
+
+func (c *Conn) overdue(now time.Time) bool {
 	since, most := c.idleSince.Load(), c.idleMax.Load()
 	if since == 0 {
 		return c.raw.Reader().Len() > pendingMax
 	}
-	return most > 0 && now-since >= most
+	return most > 0 && monotonicNS(now)-since >= most
 }
 
 // Next waits for n bytes and returns them.

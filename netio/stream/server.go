@@ -97,7 +97,7 @@ type carrier struct {
 
 func (s *Server) prepare(raw netpoll.Connection) context.Context {
 	c := &Conn{raw: raw, server: s, accepted: time.Now()}
-	c.idleSince.Store(time.Now().UnixNano())
+	c.idleSince.Store(monotonicNS(time.Now()))
 	s.mu.Lock()
 	s.conns[c] = struct{}{}
 	s.mu.Unlock()
@@ -130,7 +130,7 @@ func (s *Server) connect(ctx context.Context, _ netpoll.Connection) context.Cont
 	if err := c.session.Opened(); err != nil {
 		c.Close()
 	}
-	c.idleSince.Store(time.Now().UnixNano())
+	c.idleSince.Store(monotonicNS(time.Now()))
 	return ctx
 }
 
@@ -138,7 +138,7 @@ func (s *Server) connect(ctx context.Context, _ netpoll.Connection) context.Cont
 func (s *Server) request(ctx context.Context, _ netpoll.Connection) error {
 	defer fatal()
 	c := ctx.(*carrier).conn
-	c.eager = time.Now().UnixNano()-c.idleSince.Swap(0) < int64(directWait)
+	c.eager = monotonicNS(time.Now())-c.idleSince.Swap(0) < int64(directWait)
 	for {
 		if err := c.session.Serve(); err != nil {
 			c.endDirect()
@@ -185,7 +185,7 @@ func (s *Server) watch() {
 			return
 		case now := <-ticker.C:
 			for _, c := range s.all() {
-				if c.overdue(now.UnixNano()) {
+				if c.overdue(now) {
 					c.Close()
 				}
 			}
