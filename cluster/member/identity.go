@@ -27,10 +27,13 @@ const (
 
 	// nodeServerName is the DNS name in every certificate. The common name identifies the node.
 	nodeServerName = "panda-node"
+)
 
-	// certificateYears is the lifetime of a certificate. It is long because certificates are never renewed. Members
-	// recognize a departed node by its ID and refuse it, so its certificate need not expire.
-	certificateYears = 20
+// A certificate is valid at all times, so that nodes can connect whatever their clocks show. Members recognize a
+// departed node by its ID and refuse it, so its certificate need not expire.
+var (
+	validFrom  = time.Unix(0, 0)
+	validUntil = time.Date(9999, 12, 31, 23, 59, 59, 0, time.UTC) // RFC 5280's value for "no expiry"
 )
 
 // An identity is a node's ID and credentials in its cluster.
@@ -93,8 +96,18 @@ func certificateTemplate(name string) *x509.Certificate {
 	}
 	return &x509.Certificate{
 		SerialNumber: serial, Subject: pkix.Name{CommonName: name},
-		NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().AddDate(certificateYears, 0, 0),
+		NotBefore: validFrom, NotAfter: validUntil,
 	}
+}
+
+// verificationTime returns the time at which a cluster's certificates are verified. Earlier releases issued
+// certificates for 20 years from their creation. Under such an authority, all of them are valid in the middle of its
+// period, so the system clock is not needed.
+func verificationTime(ca *x509.Certificate) time.Time {
+	if ca.NotAfter.Equal(validUntil) {
+		return time.Now()
+	}
+	return ca.NotBefore.Add(ca.NotAfter.Sub(ca.NotBefore) / 2)
 }
 
 // certify signs a node's key.
@@ -129,7 +142,7 @@ func (i *identity) tlsConfig(must bool) (*tls.Config, error) {
 	c := &tls.Config{
 		Certificates: []tls.Certificate{{Certificate: [][]byte{i.Certificate, i.CA}, PrivateKey: key}},
 		MinVersion:   tls.VersionTLS13, RootCAs: pool, ClientCAs: pool, ServerName: nodeServerName,
-		ClientAuth: tls.VerifyClientCertIfGiven,
+		ClientAuth: tls.VerifyClientCertIfGiven, Time: func() time.Time { return verificationTime(ca) },
 	}
 	if must {
 		c.ClientAuth = tls.RequireAndVerifyClientCert

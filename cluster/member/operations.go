@@ -406,7 +406,7 @@ func checkAuthority(s tls.ConnectionState, authority []byte) error {
 	}
 	pool := x509.NewCertPool()
 	pool.AddCert(last)
-	_, err := s.PeerCertificates[0].Verify(x509.VerifyOptions{DNSName: nodeServerName, Roots: pool})
+	_, err := s.PeerCertificates[0].Verify(x509.VerifyOptions{DNSName: nodeServerName, Roots: pool, CurrentTime: verificationTime(last)})
 	return err
 }
 
