@@ -158,9 +158,9 @@ func (r *Replicator) noteFailovers(old, s *topology.State) {
 			continue
 		}
 		if owned, _ := old.Table.Count(was.ID); owned > 0 {
-			r.failedOver.Store(time.Now().UnixNano())
+			r.failedOver.Store(int64(time.Since(processStart)))
 			if was.ID == r.env.Self() {
-				r.deposed.Store(time.Now().UnixNano())
+				r.deposed.Store(int64(time.Since(processStart)))
 			}
 		}
 	}
@@ -169,5 +169,16 @@ func (r *Replicator) noteFailovers(old, s *topology.State) {
 // LastFailover returns two times: when this node last learned that any owner had been declared dead, and when it last
 // learned that it had been declared dead itself. The dead owner's last changes may be lost.
 func (r *Replicator) LastFailover() (anyNode, self time.Time) {
-	return time.Unix(0, r.failedOver.Load()), time.Unix(0, r.deposed.Load())
+	return timeOf(r.failedOver.Load()), timeOf(r.deposed.Load())
+}
+
+var processStart = time.Now()
+
+// timeOf converts nanoseconds since processStart, where 0 means never. The result has a monotonic reading, so a step of
+// the system clock cannot hide a failover.
+func timeOf(ns int64) time.Time {
+	if ns == 0 {
+		return time.Time{}
+	}
+	return processStart.Add(time.Duration(ns))
 }
