@@ -57,10 +57,10 @@ func (p *redisPart) readPassword() (string, error) {
 // requirePassword applies redis.password_file.
 func (p *redisPart) requirePassword() error {
 	password, err := p.readPassword()
-	if password == "" {
-		return err
+	if password != "" {
+		p.server.RequirePassword(password)
 	}
-	return p.server.RequirePassword(password)
+	return err
 }
 
 // reloadCertificates reloads Redis's certificates on SIGHUP under panda serve.

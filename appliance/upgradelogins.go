@@ -27,6 +27,8 @@ const (
 	loginAdmin      = "the admin port's password"
 	loginMySQL      = "the login to MySQL's accounts in "
 	loginMySQLRoot  = "the login of MySQL's root (mysql.root_login or mysql.root_password_file)"
+
+	loginRedisOverride = "the passwords of Redis's default user that override requirepass" // only a successor has it
 )
 
 // A loginSet says, for each name, whether a process has that login.
@@ -79,7 +81,7 @@ func configuredLogins(c config.Config, given inheritance) (loginSet, error) {
 	if err == nil && (c.Admin != "" || slices.ContainsFunc(given, func(g *givenSocket) bool { return g.name == nameAdmin })) {
 		err = n.readAdminPassword()
 	}
-	var users []string
+	var users redis.Configured
 	if err == nil && n.redis.isConfigured() {
 		users, err = n.redis.readLogins()
 	}
@@ -91,7 +93,8 @@ func configuredLogins(c config.Config, given inheritance) (loginSet, error) {
 	if err != nil {
 		return nil, err
 	}
-	set := n.portLogins(users)
+	set := n.portLogins(users.UsersWithPassword)
+	set[loginRedisOverride] = users.OverridesRequirepass
 	if c.MySQL.DataDir != "" {
 		options, err := mysqld.ReadBeside(&c.MySQL)
 		if err == nil {
@@ -105,18 +108,17 @@ func configuredLogins(c config.Config, given inheritance) (loginSet, error) {
 	return set, nil
 }
 
-// readLogins records how Redis's port is protected, without creating the Redis server, and returns the users that have a
-// password.
-func (p *redisPart) readLogins() ([]string, error) {
+// readLogins records how Redis's port is protected, without creating the Redis server, and describes its users.
+func (p *redisPart) readLogins() (users redis.Configured, err error) {
 	if err := p.readSettings(); err != nil {
-		return nil, err
+		return users, err
 	}
 	password, err := p.readPassword()
 	if err != nil {
-		return nil, err
+		return users, err
 	}
-	logins, users, err := redis.ConfiguredLogins(p.config.Redis.Settings, password, config.CarriedChanges().RedisUsers)
-	p.storeDoor(logins)
+	users, err = redis.ConfiguredLogins(p.config.Redis.Settings, password, config.CarriedChanges().RedisUsers)
+	p.storeDoor(users.Logins)
 	return users, err
 }
 

@@ -112,4 +112,8 @@ func TestUpgradeFromAnEarlierReleaseKeepsRedisClosed(t *testing.T) {
 		"--redis-listen", ports.Address(t), "--admin", ports.Address(t), "--set", "redis.config="+file)
 	putFiles(t, map[string]string{file: ""})
 	wantEarlyRefusal(t, pid, "Redis's login")
+	putFiles(t, map[string]string{file: "requirepass a\nuser default on >revoked ~* &* +@all"})
+	wantEarlyRefusal(t, pid, "takes precedence over requirepass")
+	putFiles(t, map[string]string{file: "requirepass a\nuser default on ~* &* +@all"})
+	endProcess(t, upgradeTo(t, pid))
 }

@@ -39,6 +39,11 @@ func (n *Node) risksLastCopy() bool {
 	return n.member != nil && (n.store.Stats().Items > 0 || n.replica.OneOwner()) && n.member.WouldLoseLastCopy(context.Background())
 }
 
+// errRequirepassOverridden concerns releases up to 1.0.0-rc1, in which requirepass replaces the passwords of that line.
+var errRequirepassOverridden = errors.New("the upgrade would change the passwords of Redis's default user, because its `user default` line " +
+	"now takes precedence over requirepass. To keep requirepass, remove the password rules from that line in redis.conf or the aclfile. " +
+	"To use the line's passwords, remove requirepass")
+
 func lossError(verb string, losses []string) error {
 	return fmt.Errorf("the upgrade %s lose %s. Put settings into the configuration files and copy rows to another table as needed, "+
 		"then run panda upgrade --allow-loss", verb, strings.Join(losses, "; "))
@@ -109,6 +114,9 @@ func (p *process) checkPredecessor(logins loginSet) error {
 		if p.config.Flash.On() && !storesItems(&p.config) && !options.WithoutItems {
 			return errFlashItems
 		}
+	}
+	if logins[loginRedisOverride] { // even with --allow-loss, which most upgrades from such a release need for other reasons
+		return errRequirepassOverridden
 	}
 	found, err := p.examinePredecessor(options, logins)
 	if err != nil {

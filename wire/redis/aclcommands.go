@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"slices"
 	"strings"
 
 	"github.com/pandabeardb/panda/internal/configfiles"
@@ -16,13 +15,6 @@ import (
 
 // openUsers loads the users from the ACL file, if there is one, or else from the configuration.
 func (srv *Server) openUsers() error {
-	// As in Redis, the default user's own passwords take precedence over requirepass, which ACL SETUSER does not update.
-	// Unlike in Redis, `nopass` does not.
-	defer func() {
-		if slices.Contains(srv.UsersWithPassword(), "default") {
-			srv.password = srv.conf.Text("requirepass")
-		}
-	}()
 	srv.users = acl.New(srv.table)
 	srv.users.OpenChannels = func() bool { return srv.conf.Text("acl-pubsub-default") == "allchannels" }
 	if srv.conf.Text("aclfile") != "" {
@@ -40,6 +32,7 @@ func (srv *Server) openUsers() error {
 			return err
 		}
 	}
+	srv.users.ChangeDefault(srv.resolvePassword)
 	return nil
 }
 
@@ -49,7 +42,7 @@ func (srv *Server) loadUsers() error {
 	if err != nil {
 		return err
 	}
-	return srv.users.Load(name, conf.Text(data))
+	return srv.users.Load(name, conf.Text(data), srv.resolvePassword)
 }
 
 // usersChanged gives every client the current rules of its user. It disconnects a client if the client's user was
@@ -179,17 +172,26 @@ func aclDelUser(c *command.Call) {
 	replyWhenShared(c, false, func(w *resp.Writer) { w.Int(n) })
 }
 
+func (srv *Server) reloadUsers() error {
+	srv.password.mu.Lock()
+	defer srv.password.mu.Unlock()
+	err := srv.changeUsers(nil, srv.loadUsers)
+	if err == nil {
+		srv.noteUsersInFiles()
+	}
+	return err
+}
+
 func aclLoad(c *command.Call) {
 	s := of(c)
 	if s.worker.server.conf.Text("aclfile") == "" {
 		c.Error(errNoFile)
 		return
 	}
-	if err := s.worker.server.changeUsers(nil, s.worker.server.loadUsers); err != nil {
+	if err := s.worker.server.reloadUsers(); err != nil {
 		c.Error("ERR " + err.Error())
 		return
 	}
-	s.worker.server.noteUsersInFiles()
 	for _, other := range s.worker.server.clients.all() { // their users may have been redefined
 		if other.shown.userText() != "default" {
 			other.kill(s)
@@ -215,7 +217,10 @@ func aclSave(c *command.Call) {
 }
 
 func saveUsers(file string, users *acl.Users) error {
-	text := strings.Join(users.Lines(), "\n") + "\n"
+	return writeACLFile(file, strings.Join(users.Lines(), "\n")+"\n")
+}
+
+func writeACLFile(file, text string) error {
 	if err := conf.WriteFile(file, text); err != nil {
 		return err
 	}

@@ -27,7 +27,7 @@ func TestParenthesesInSelectorsAreReadBack(t *testing.T) {
 			t.Fatal(err)
 		}
 		saved := users.Find("u").Text(users)
-		if err := users.Load("file", "user "+saved); err != nil || users.Find("u").Text(users) != saved {
+		if err := users.Load("file", "user "+saved, nil); err != nil || users.Find("u").Text(users) != saved {
 			t.Errorf("%s is loaded as %s: %v", saved, users.Find("u").Text(users), err)
 		}
 		if err := users.Replace("u", saved); err != nil {

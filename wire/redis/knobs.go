@@ -96,9 +96,6 @@ func (srv *Server) storeKnobs() error {
 	}
 	which, first, _ := strings.Cut(s.Text("maxmemory-policy"), "-")
 	srv.env.Store.SetPolicy(scopes[which], orders[first])
-	if err := srv.applyPassword(); err != nil {
-		return err
-	}
 	return srv.applyMemory()
 }
 
@@ -132,32 +129,6 @@ func (srv *Server) renameCommands() error {
 		}
 	}
 	return nil
-}
-
-// applyPassword makes requirepass the default user's password.
-func (srv *Server) applyPassword() error {
-	password := srv.conf.Text("requirepass")
-	if password == srv.password {
-		return nil
-	}
-	srv.password = password
-	return srv.setPassword(password)
-}
-
-// hasOneOwner reports whether the server is in a cluster whose clients all have their sessions on one node.
-func (srv *Server) hasOneOwner() bool { return srv.isMember() && srv.env.Cluster.Whole() }
-
-func (srv *Server) setPassword(password string) error {
-	rules := []string{"resetpass", ">" + password}
-	if password == "" {
-		rules[1] = "nopass"
-	}
-	set := func() error { return srv.users.Set("default", rules) }
-	if len(srv.clients.all()) == 0 || !srv.hasOneOwner() {
-		return set()
-	}
-	defer func() { go srv.env.Cluster.ShareDefinitions(false) }() // share the password, because clients cannot run CONFIG SET on the other nodes
-	return srv.changeUsers(nil, set)
 }
 
 var classLetters = map[rune]command.Class{
@@ -214,10 +185,11 @@ func configSet(c *command.Call) {
 		pairs = append(pairs, string(a))
 	}
 	srv := s.worker.server
+	requirepass := srv.conf.Text("requirepass")
 	err := srv.conf.Change(pairs, s.local(), srv.applyChange(pairs))
 	for i := 2; i < len(c.Args) && err == nil; i += 2 {
-		if c.Is(i, "requirepass") && srv.hasOneOwner() { // a former owner may have set a password that differs from this node's
-			err = srv.setPassword(string(c.Args[i+1]))
+		if c.Is(i, "requirepass") {
+			err = srv.applyRequirepass(requirepass, string(c.Args[i+1]))
 		}
 	}
 	if err != nil {
@@ -231,23 +203,13 @@ func configSet(c *command.Call) {
 
 func configRewrite(c *command.Call) {
 	srv := of(c).worker.server
-	var users []string
-	if srv.conf.Text("aclfile") == "" {
-		users = srv.users.Lines()
-		if len(users) == 1 && users[0] == "user default on nopass ~* &* +@all" {
-			users = nil
-		}
-	}
 	if err := srv.prepareMove(); err != nil {
 		c.Error("ERR Rewriting config file: " + err.Error())
 		return
 	}
-	if err := srv.conf.Rewrite(users); err != nil {
+	if err := srv.rewriteConfig(); err != nil {
 		c.Error("ERR " + err.Error())
 		return
-	}
-	if srv.conf.Text("aclfile") == "" {
-		srv.noteUsersRewritten()
 	}
 	c.OK()
 }

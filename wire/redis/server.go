@@ -84,7 +84,7 @@ type Server struct {
 	users         *acl.Users
 	refusals      acl.Log
 	reporting     sync.Mutex // see reportLogin and usersChanged
-	password      string     // requirepass, as it was applied
+	password      defaultPassword
 	waiters       *keyWaiters[*waiter]
 	absences      *keyWaiters[*watchMark] // watches of keys that were missing
 	presences     *keyWaiters[*watchMark] // watches of keys that existed

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/pandabeardb/panda/wire/redis/acl"
 	"github.com/pandabeardb/panda/wire/redis/conf"
 )
 
@@ -22,6 +23,13 @@ func (srv *Server) usersByName() map[string]string {
 // noteUsersInFiles records that the files contain the current users, so that an upgrade reads the users from those
 // files.
 func (srv *Server) noteUsersInFiles() { srv.configuredUsers.Store(new(srv.usersByName())) }
+
+// noteUserInFiles is noteUsersInFiles for one user. It must follow a call of that method.
+func (srv *Server) noteUserInFiles(u *acl.User) {
+	users := maps.Clone(*srv.configuredUsers.Load())
+	users[u.Name] = u.Line(srv.users)
+	srv.configuredUsers.Store(&users)
+}
 
 // noteUsersRewritten is noteUsersInFiles for CONFIG REWRITE, which cannot change the command line or included files.
 func (srv *Server) noteUsersRewritten() {
@@ -42,7 +50,12 @@ func (srv *Server) CarryUsers(changed map[string]string) error {
 	lines := srv.usersByName()
 	maps.Copy(lines, changed)
 	defer srv.reportLogin()
-	return srv.users.Load("the users of the previous process", strings.Join(slices.Collect(maps.Values(lines)), "\n"))
+	return srv.users.Load("the users of the previous process", strings.Join(slices.Collect(maps.Values(lines)), "\n"), func(u *acl.User) *acl.User {
+		if u.Open() && srv.password.fromFile != "" {
+			return u.WithPassword(srv.password.fromFile)
+		}
+		return u
+	})
 }
 
 // ChangedUsers returns the lines of the users that differ from the files, and "" for deleted ones.
@@ -54,6 +67,9 @@ func (srv *Server) ChangedUsers() map[string]string {
 		} else {
 			changed[name] = now
 		}
+	}
+	if u := srv.users.Default(); u.Open() && srv.conf.Text("requirepass") != "" { // requirepass would override a saved nopass
+		changed["default"] = u.Line(srv.users)
 	}
 	return changed
 }

@@ -18,10 +18,10 @@ func (x *Users) ShowNames(c *command.Call) {
 
 // ShowLines is ACL LIST.
 func (x *Users) ShowLines(c *command.Call) {
-	lines := x.Lines()
-	c.Array(len(lines))
-	for _, l := range lines {
-		c.BulkString(l)
+	users := x.All()
+	c.Array(len(users))
+	for _, u := range users {
+		c.BulkString("user " + u.Text(x))
 	}
 }
 

@@ -33,11 +33,15 @@ type User struct {
 	selectors []selector
 	free      bool // the user may do everything, so no checks are needed
 
+	hasPasswordRules bool // see HasPasswordRules
+	implicit         bool // see IsImplicit
+
 	selectorText atomic.Pointer[string] // caches Selectors
 }
 
 func (u *User) clone() *User {
-	c := User{Name: u.Name, on: u.on, noPass: u.noPass, skipCheck: u.skipCheck, passwords: slices.Clone(u.passwords), free: u.free}
+	c := User{Name: u.Name, on: u.on, noPass: u.noPass, skipCheck: u.skipCheck, passwords: slices.Clone(u.passwords), free: u.free,
+		hasPasswordRules: u.hasPasswordRules}
 	for i := range u.selectors {
 		c.selectors = append(c.selectors, u.selectors[i].clone())
 	}
@@ -79,9 +83,9 @@ func (u *User) set(x *Users, rule string) error {
 	case lower == "off":
 		u.on = false
 	case lower == "nopass":
-		u.noPass, u.passwords = true, nil
+		u.noPass, u.hasPasswordRules, u.passwords = true, false, nil
 	case lower == "resetpass":
-		u.noPass, u.passwords = false, nil
+		u.noPass, u.hasPasswordRules, u.passwords = false, true, nil
 	case lower == "skip-sanitize-payload":
 		u.skipCheck = true
 	case lower == "sanitize-payload":
@@ -90,6 +94,7 @@ func (u *User) set(x *Users, rule string) error {
 		u.selectors = u.selectors[:1]
 	case lower == "reset":
 		u.on, u.noPass, u.skipCheck, u.passwords, u.selectors = false, false, false, nil, []selector{x.blankSelector()}
+		u.hasPasswordRules = false
 	case rule != "" && strings.ContainsRune("><#!", rune(rule[0])):
 		return u.setPassword(rule[0], rule[1:])
 	case strings.HasPrefix(rule, "("):
@@ -119,7 +124,7 @@ func (u *User) setPassword(sign byte, text string) error {
 		if i < 0 {
 			u.passwords = append(u.passwords, text)
 		}
-		u.noPass = false
+		u.noPass, u.hasPasswordRules = false, true
 	case i < 0:
 		return errNoPassword
 	default:

@@ -13,8 +13,6 @@ import (
 
 // Users holds all users by name.
 type Users struct {
-	DefaultPassword string // Load gives this password to the default user if that user has none; may be ""
-
 	table *command.Table
 	mu    sync.Mutex
 	all   map[string]*User
@@ -32,6 +30,7 @@ func New(t *command.Table) *Users {
 
 func (x *Users) first() *User {
 	u := x.blank("default")
+	u.implicit = true
 	for _, rule := range []string{"on", "nopass", "~*", "&*", "+@all"} {
 		_ = u.set(x, rule)
 	}
@@ -216,7 +215,8 @@ func IsWord(text string) bool {
 }
 
 // Load replaces all users with those in `text`, which has the format of Lines. `name` identifies the text in errors.
-func (x *Users) Load(name, text string) error {
+// If changeDefault is not nil, its result replaces the default user before any client can see that user.
+func (x *Users) Load(name, text string, changeDefault func(*User) *User) error {
 	users, problems := map[string]*User{}, []string{}
 	line := 0
 	for l := range strings.Lines(text) {
@@ -248,18 +248,14 @@ func (x *Users) Load(name, text string) error {
 	if len(problems) > 0 {
 		return resp.ErrorText(strings.Join(problems, "") + "WARNING: ACL errors detected, no change to the previously active ACL rules was performed")
 	}
-	x.mu.Lock()
-	defer x.mu.Unlock()
 	if users["default"] == nil {
 		users["default"] = x.first()
 	}
-	if x.DefaultPassword != "" && users["default"].Open() {
-		closed, err := x.changed(users["default"], []string{"resetpass", ">" + x.DefaultPassword})
-		if err != nil {
-			return err
-		}
-		users["default"] = closed
+	if changeDefault != nil {
+		users["default"] = changeDefault(users["default"])
 	}
+	x.mu.Lock()
+	defer x.mu.Unlock()
 	x.all = users
 	return nil
 }
@@ -267,7 +263,7 @@ func (x *Users) Load(name, text string) error {
 // Lines returns the users as the lines of an ACL file.
 func (x *Users) Lines() (lines []string) {
 	for _, u := range x.All() {
-		lines = append(lines, "user "+u.Text(x))
+		lines = append(lines, u.Line(x))
 	}
 	return lines
 }

@@ -15,10 +15,10 @@ func FuzzFile(f *testing.F) {
 	table := command.NewTable()
 	f.Fuzz(func(t *testing.T, file, rules string) {
 		users, again := New(table), New(table)
-		users.Load("users.acl", file)
+		users.Load("users.acl", file, nil)
 		users.Set("other", strings.Split(rules, ","))
 		saved := strings.Join(users.Lines(), "\n")
-		if err := again.Load("users.acl", saved); err != nil || strings.Join(again.Lines(), "\n") != saved {
+		if err := again.Load("users.acl", saved, nil); err != nil || strings.Join(again.Lines(), "\n") != saved {
 			t.Fatalf("%q loads as %q, %v", saved, again.Lines(), err)
 		}
 		for _, u := range users.All() {

@@ -24,6 +24,25 @@ func (s *Set) noteOverride(name string) {
 // HasOutsideUsers reports whether the command line or an included file defines ACL users. Rewrite cannot change those lines.
 func (s *Set) HasOutsideUsers() bool { return s.overrides["requirepass"] || s.overrides["user"] }
 
+// IsOutside reports whether the command line or an included file has a parameter or directive.
+func (s *Set) IsOutside(name string) bool { return s.overrides[name] }
+
+// MayBeOverridden reports whether the next start may give a parameter another value than the current one, even after
+// Rewrite.
+func (s *Set) MayBeOverridden(name string) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.overrides[name] && (s.configured == nil || s.configured[byName[name]] != s.values[byName[name]])
+}
+
+// SetRequirepass sets requirepass as a run-time change, which it does not apply.
+func (s *Set) SetRequirepass(password string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.values[byName["requirepass"]] = password
+	s.version.Add(1)
+}
+
 // Uncertain stands for a configured value that differs between the rewritten file and another source, either of which
 // may win. It equals no real value, so an upgrade always passes the current value to the new process.
 const Uncertain = "\x00uncertain"

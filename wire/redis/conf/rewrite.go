@@ -67,7 +67,7 @@ func (s *Set) lines(i int, name string) (lines []string) {
 			lines = append(lines, name+" "+strings.Join(words[:group], " "))
 		}
 		return lines
-	case all[i].kind == list && value == "" && all[i].initial == "":
+	case all[i].kind == list && value == "" && all[i].initial == "", name == "requirepass" && value == "" && !s.overrides[name]:
 		return nil
 	case all[i].hasWords() && value != "":
 		for i, word := range words {
