@@ -116,8 +116,10 @@ func (sh *shard) countKey(it Item, by int64) {
 	}
 	endMS := it.ExpiresAtMS()
 	sh.keys.addItem(it, endMS, by)
-	if by > 0 && endMS != 0 && endMS < sh.firstEndMS {
-		sh.firstEndMS = endMS
+	if by > 0 && endMS != 0 {
+		if sh.firstEndMS = min(sh.firstEndMS, endMS); sh.deadlines != nil {
+			sh.noteDeadline(it, endMS)
+		}
 	}
 	if len(sh.sparse) > 0 && by > 0 {
 		sh.markSparse(it)

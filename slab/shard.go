@@ -25,11 +25,12 @@ type shard struct {
 	counts     shardCounts
 	// See keycount.go.
 	keys       keyCounts
-	sparse     []sparseMap // see sparse.go
-	firstEndMS int64       // a lower bound on the expiry times of the counted keys
-	uncounted  bool        // the field `keys` is out of date
-	inCensus   bool        // the census has the current counts
-	_          [64]byte    // prevents false sharing between shards
+	sparse     []sparseMap  // see sparse.go
+	deadlines  *deadlineMap // see deadlines.go; usually nil
+	firstEndMS int64        // a lower bound on the expiry times of the counted keys
+	uncounted  bool         // the field `keys` is out of date
+	inCensus   bool         // the census has the current counts
+	_          [64]byte     // prevents false sharing between shards
 }
 
 // shardCounts are a shard's part of Stats, under its lock.

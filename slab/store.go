@@ -182,8 +182,9 @@ type Handle struct {
 
 	longestHold atomic.Int64 // in nanoseconds, see NoteHold
 
-	tally tally
-	_     [64]byte
+	tally     tally
+	deadlines deadlineCursor
+	_         [64]byte
 }
 
 // New creates a Store. It reserves address space, and touches memory only as it is used.

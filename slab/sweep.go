@@ -34,6 +34,7 @@ const (
 // crawler holds the settings and requests for the sweep.
 type crawler struct {
 	off     atomic.Bool
+	prompt  atomic.Bool   // see ExpirePromptly
 	mu      sync.Mutex    // serializes calls of Crawl
 	groups  atomic.Uint64 // the groups of the requested pass
 	passes  atomic.Uint32 // number of passes ever requested
@@ -106,6 +107,7 @@ func (h *Handle) Tick(nowMS int64) {
 	}
 	s.freeDead(deadBatchesTick)
 	s.tickMemory(nowMS)
+	h.removeDue(nowMS)
 	h.sweepOn(nowMS)
 	h.tally.publish()
 }
@@ -154,7 +156,7 @@ func (h *Handle) beginCrawl() bool {
 		sh.sweepAt = 0
 		sh.mu.Unlock()
 		w.passes, w.groups = passes, c.groups.Load()
-		w.left = (len(h.s.shards)-h.id-1)/len(h.s.handles) + 1
+		w.left = h.ownShards()
 	}
 	return true
 }
