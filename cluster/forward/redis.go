@@ -56,6 +56,7 @@ type LocalRedisSession interface {
 	HasPartialKeyspace() bool            // other nodes own some of the keys that the client sees
 
 	NoteRelayed(row *command.Spec, args [][]byte) // for CLIENT TRACKING: another node runs this request
+	NoteAnswered()                                // for CLIENT CACHING: the request was answered without the local session
 	InvalidateRelayed()                           // the client has the replies to those requests
 	ForgetRelayed()                               // those requests belonged to a transaction that has not been relayed
 
@@ -226,15 +227,13 @@ const (
 
 // request answers or relays a parsed request, or queues it for the local session.
 func (s *redisSession) request(args [][]byte, out *wire.Out) {
-	if !s.localSession.DropsReply() {
-		s.dispatch(args, out)
-		return
-	}
 	mark := out.Mark()
-	s.silent = true
-	if s.dispatch(args, out); s.silent && len(s.localInput) == 0 && s.pending == nil {
-		out.Rewind(mark)
-		s.localSession.ReplyDropped()
+	s.silent = s.localSession.DropsReply()
+	if s.dispatch(args, out); len(s.localInput) == 0 && s.pending == nil {
+		if s.localSession.NoteAnswered(); s.silent {
+			out.Rewind(mark)
+			s.localSession.ReplyDropped()
+		}
 	}
 	s.silent = false
 }

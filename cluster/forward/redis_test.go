@@ -79,6 +79,17 @@ func TestRedisClusterClientsAreRedirected(t *testing.T) {
 	c.expect(lines("GET {b}"), redisLater)
 }
 
+func TestRedisClientCachingEndsWithAnyRequest(t *testing.T) {
+	r := newRig(t)
+	moved := fmt.Sprintf("-MOVED %d two:6379\r\n", route.Slot([]byte("{c}")))
+	info := lines("*6", "$5", "flags", "*2", "$2", "on", "$6", "optout", "$8", "redirect", ":0", "$8", "prefixes", "*0")
+	c := r.connect(r.nodes[1].redirect)
+	c.expect(lines("CLIENT TRACKING ON OPTOUT"), redisOK)
+	for request, reply := range map[string]string{"GET {c}": moved, "MGET {b} {c}": redisCross, "ASKING": redisOK, "READONLY": redisOK, "CLUSTER KEYSLOT 123456789": lines(":12739")} {
+		c.expect(lines("CLIENT CACHING NO", request, "CLIENT TRACKINGINFO"), redisOK+reply+info)
+	}
+}
+
 // If a link breaks, a write is not retried, because it may have been executed. A read is retried.
 func TestRedisOverBrokenLink(t *testing.T) {
 	r := newRig(t)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/pandabeardb/panda/slab"
 	"github.com/pandabeardb/panda/slab/object"
+	"github.com/pandabeardb/panda/slab/slots"
 	"github.com/pandabeardb/panda/wire/redis/command"
 )
 
@@ -35,12 +36,15 @@ type ended struct {
 // endedKeysMax limits the ended keys that wait for a tick. About 100 MB of keys can end between two ticks.
 const endedKeysMax = 1 << 20
 
-// watchEnds turns the store's reports of ended keys on or off, depending on whether any client needs them.
+// watchEnds turns the store's reports of ended keys on or off, depending on whether any client needs them. Subscribers
+// and tracking clients also need keys to expire on time.
 func (srv *Server) watchEnds() {
 	x := &srv.ends
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	wanted := command.Class(srv.knobs.events.Load())&(command.ClassExpired|command.ClassEvicted) != 0 || srv.tracking.Any() || srv.waiters.Any()
+	events := command.Class(srv.knobs.events.Load())
+	srv.env.Store.ExpirePromptly(events&command.ClassExpired != 0 || srv.tracking.Any())
+	wanted := events&(command.ClassExpired|command.ClassEvicted) != 0 || srv.tracking.Any() || srv.waiters.Any()
 	switch {
 	case x.wanted.Swap(wanted) == wanted:
 	case wanted:
@@ -119,7 +123,7 @@ func (w *worker) processEndedKeys() {
 	}
 }
 
-// endWaits unblocks the XREADGROUP commands that are waiting on an expired or evicted key.
+// endWaits unblocks the XREADGROUP commands that are waiting on a stream that no longer exists.
 func (w *worker) endWaits(db uint16, name []byte) {
 	for _, t := range w.server.waiters.Of(db, name) {
 		if t.row.Name != "xreadgroup" {
@@ -131,4 +135,36 @@ func (w *worker) endWaits(db uint16, name []byte) {
 		w.replyToServed()
 		w.space.Unlock()
 	}
+}
+
+// checkedStreamsMax is how many of the keys with blocked clients one tick checks, in about 0.1 ms.
+const checkedStreamsMax = 256
+
+// checkAwaitedStreams unblocks the XREADGROUP commands whose stream was removed or replaced by something other than a
+// Redis command, such as a memcache client. Observing all writes instead would slow them down.
+func (w *worker) checkAwaitedStreams() {
+	srv := w.server
+	if !srv.waiters.Any() || srv.oldestScript() != nil || srv.pause.active(w.SeenMS) || w.current != nil {
+		return
+	}
+	for _, k := range srv.waiters.Sample(checkedStreamsMax, func(t *waiter) bool { return t.row.Name == "xreadgroup" }) {
+		if name := []byte(k.Name); w.lacksStream(k.DB, name) {
+			w.endWaits(k.DB, name)
+		}
+	}
+}
+
+// lacksStream reports whether a key of this node is missing or not a stream. It reports false if the key is busy.
+func (w *worker) lacksStream(db uint16, name []byte) bool {
+	if w.server.isMember() && !w.server.env.Cluster.Owns(slots.Of(name)) {
+		return false
+	}
+	w.space.Select(db)
+	defer w.space.Forget()
+	if !w.space.TryLock(w.space.Expect(name), w.SeenMS) {
+		return false
+	}
+	defer w.space.Unlock()
+	kind, exists := w.space.Type(name)
+	return !exists || kind != object.TypeStream
 }

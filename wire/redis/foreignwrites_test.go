@@ -53,3 +53,32 @@ func TestForeignWritesAreObservedOnlyForTracking(t *testing.T) {
 		t.Errorf("%v allocations while no client tracks keys", n)
 	}
 }
+
+func TestForeignRemovalUnblocksGroupReader(t *testing.T) {
+	name := []byte("s")
+	for _, c := range []struct {
+		change func(*rig)
+		reply  string
+	}{
+		{func(r *rig) { r.server.env.Store.FlushAll() }, "-NOGROUP"},
+		{func(r *rig) { r.putDirectly(name) }, "-WRONGTYPE"},
+		{func(r *rig) {
+			h := r.server.env.Store.Handle(0)
+			k := h.Key(0, name)
+			l := h.Lock(&k)
+			it, _ := l.Find(r.nowMS)
+			l.Remove(it)
+			l.Unlock()
+		}, "-NOGROUP"},
+	} {
+		r := newRig(t).as72()
+		reader := r.dial()
+		reader.pipeline("xgroup create s g $ mkstream; xreadgroup group g c block 0 streams s >")
+		if r.tick(100); reader.reply() != nil {
+			t.Error("the reader was unblocked although its stream exists")
+		}
+		c.change(r)
+		r.tick(100)
+		reader.expectNext(c.reply)
+	}
+}

@@ -131,6 +131,21 @@ func (w *keyWaiters[T]) AppendTargets(list [][]byte) [][]byte {
 	return list
 }
 
+// Sample examines at most `most` arbitrary keys, and returns those that have a matching waiter.
+func (w *keyWaiters[T]) Sample(most int, matches func(T) bool) (keys []waitKey) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for k, list := range w.byKey { // each iteration over a map starts at a random entry
+		if slices.ContainsFunc(list, matches) {
+			keys = append(keys, k)
+		}
+		if most--; most == 0 {
+			break
+		}
+	}
+	return keys
+}
+
 // All returns the keys that have waiters, sorted, so that SWAPDB serves the waiters in a repeatable order.
 func (w *keyWaiters[T]) All() (keys []waitKey) {
 	w.mu.Lock()

@@ -214,11 +214,12 @@ func (s *Server) Tick(loop int, nowMS int64) {
 		memlimit.ReleaseIfIdle(nowMS)
 		s.updateOutputBudget()
 	}
+	if !s.debug.paused.Load() && !s.debug.passive.Load() && (loop == 0 || s.ends.unpublished.Load()) {
+		s.workers[loop].processEndedKeys()
+	}
 	if loop == 0 && !s.debug.paused.Load() {
 		s.workers[0].limitTracking()
-		if !s.debug.passive.Load() {
-			s.workers[0].processEndedKeys()
-		}
+		s.workers[0].checkAwaitedStreams()
 		if limit := s.knobs.smallLimit.Load(); limit != nil {
 			limit.searchedAt.Store(0) // memcache and replication also store keys
 			s.workers[0].holdLimit(limit)

@@ -215,11 +215,16 @@ func clientTrackingInfo(c *command.Call) {
 	}
 }
 
+// The method `records` reports whether the keys of the client's current command belong in the tracking table.
+func (t *trackState) records(row *command.Spec) bool {
+	return row.Flags&command.ReadOnly != 0 && !row.Scripts && !t.broadcast && (!t.optIn || t.caching > 0) && (!t.optOut || t.caching == 0)
+}
+
 // noteRead records the keys that the client has read, so that it receives invalidations for them. For a script in Redis
 // 7.0, it records the declared keys.
 func (w *worker) noteRead(row *command.Spec, args [][]byte) {
 	t := &w.current.track
-	if row.Flags&command.ReadOnly != 0 && !row.Scripts && !t.broadcast && (!t.optIn || t.caching > 0) && (!t.optOut || t.caching == 0) {
+	if t.records(row) {
 		if r := w.running.Load(); w.call.Scripted && w.call.Redis70 && r != nil { // the script's declared keys
 			row, args = w.server.table.Find(r.args), r.args
 		}
@@ -248,8 +253,13 @@ func (s *session) NoteRelayed(row *command.Spec, args [][]byte) {
 			s.relayedKeys = append(s.relayedKeys, bytes.Clone(args[k.Arg]))
 		}
 	}
+	s.NoteAnswered()
+}
+
+// NoteAnswered ends CLIENT CACHING after a request that this session has not run.
+func (s *session) NoteAnswered() {
 	if s.tx == nil {
-		t.caching = 0
+		s.track.caching = 0
 	}
 }
 

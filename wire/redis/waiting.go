@@ -34,6 +34,7 @@ type waiter struct {
 
 	mayBeLost atomic.Bool // a failover may have lost changes made before WAIT
 
+	tracked bool          // the client may cache the reply
 	silent  bool          // the client wants no reply
 	took    time.Duration // the time spent serving it; written before the field `done` is set
 	claimed atomic.Bool   // a loop is serving it, or it has timed out
@@ -56,7 +57,7 @@ type waiter struct {
 func (s *session) wait(row *command.Spec, args [][]byte) {
 	w := s.worker
 	t := &waiter{session: s, row: row, args: resp.CloneArgs(args), db: s.db, resp3: s.resp3, untilMS: w.call.UntilMS, sinceMS: w.call.NowMS,
-		silent: s.replies != repliesOn, ackRequest: s.ackRequest}
+		silent: s.replies != repliesOn, ackRequest: s.ackRequest, tracked: s.track.on && s.track.records(row)}
 	for _, k := range w.keys {
 		name := string(args[k.Arg])
 		if k.Access&command.Inserts != 0 && k.Access&command.Deletes == 0 {
@@ -205,6 +206,9 @@ type servedWaiter struct {
 func (w *worker) replyToServed() {
 	c := &w.late
 	for _, x := range w.served {
+		for i := 0; x.tracked && i < len(x.keys); i++ { // the change that served it has ended the tracking of the key
+			w.server.tracking.Read(x.keys[i].Name, x.session.id)
+		}
 		x.reply(c.Buf[x.start:x.end])
 	}
 	clear(w.served)
