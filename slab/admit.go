@@ -103,12 +103,12 @@ func (h *Handle) findMemory(q queue) bool {
 		x.exhausted = true
 		return false
 	}
-	reclaim := h.reclaim
+	reclaim, recovering := h.reclaim, s.recovers.Load()
 	if h.restoring && q == queueFixed {
 		reclaim = h.reclaimForKeys
 	}
 	// Restored data was admitted before, possibly with an overdraft.
-	return !s.refusesWithoutSearching(q) && (reclaim(false) || s.borrowRun(q)) || h.restoring && s.overdraw()
+	return !s.refusesWithoutSearching(q) && (reclaim(false) || s.borrowRun(q)) || h.makeRoomToRestore(recovering)
 }
 
 // findRun is like findMemory, but for the index and for optional item fields. It always searches, even after failed
@@ -117,7 +117,8 @@ func (h *Handle) findRun() bool {
 	if h.runsAdmitted() {
 		return h.findMemory(queueFixed)
 	}
-	return h.reclaim(false) || h.restoring && h.s.overdraw()
+	recovering := h.s.recovers.Load()
+	return h.reclaim(false) || h.makeRoomToRestore(recovering)
 }
 
 // HasRoom reports whether Admit would accept a small command without any work.

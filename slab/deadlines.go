@@ -22,6 +22,8 @@ const (
 	deadlineWork = 16 << 10
 	// deadlineCellsPerUnit cells that are not due count as one unit of work.
 	deadlineCellsPerUnit = 256
+	// A key that awaits its owner is due again after deadlineRecheckMS, because this node may become the owner.
+	deadlineRecheckMS = 5000
 )
 
 // ExpirePromptly sets whether ticks remove each key as soon as it has expired, except in CacheDB. Otherwise the sweep
@@ -159,6 +161,8 @@ func (h *Handle) removeDueOfCell(sh *shard, cell int, nowMS int64) (work int) {
 		at, buckets = sh.scanRange(&q, at, end, scanHomes, func(it Item) {
 			switch {
 			case it.DB() == CacheDB:
+			case it.expired(nowMS) && h.s.awaitsOwner(it, ExpiryGraceMS):
+				nextMS = min(nextMS, nowMS+deadlineRecheckMS)
 			case it.expired(nowMS):
 				expired = append(expired, it)
 			default:

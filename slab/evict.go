@@ -465,7 +465,7 @@ func (s *Store) evict(v *victim, it Item, stamp, hash uint64) evictResult {
 
 // isExempt reports whether an item is live and may not be evicted.
 func (sh *shard) isExempt(it Item, nowMS int64) bool {
-	return !sh.store.mayEvict(it) && sh.deadKind(it, nowMS) == 0
+	return !sh.store.mayEvict(it) && sh.reclaimableKind(it, nowMS) == 0
 }
 
 // decideEviction handles an item that is not exempt. It either evicts the item (gone), or returns what the caller
@@ -475,12 +475,14 @@ func (sh *shard) decideEviction(v *victim, slot *uint64, it Item, hash uint64) e
 		panic("BUG: slab: an item with a stamp is not in the index")
 	}
 	s, t := sh.store, v.tally
-	switch {
-	case sh.deadKind(it, v.nowMS) != 0:
+	switch kind := sh.reclaimableKind(it, v.nowMS); {
+	case kind != 0:
 		sh.countDead(t, it)
 		v.sample.bytes += it.Size()
-		sh.unlink(t, hash, slot, it, sh.deadKind(it, v.nowMS))
+		sh.unlink(t, hash, slot, it, kind)
 		return gone
+	case !s.mayEvict(it):
+		return kept // the slot's owner has changed since isExempt
 	case it.Large() && atomic.LoadUint32(it.references()) > 1:
 		return kept // a pinned value is in use, and evicting it would free no memory
 	case it.OnTier():
@@ -580,7 +582,7 @@ func (sh *shard) decidePieceEviction(v *victim, it Item, c ref) evictResult {
 	if v.keeps(sh, it) {
 		return kept
 	}
-	if *it.pieces().ref(0) != c && !v.all && !v.aging && sh.deadKind(it, v.nowMS) == 0 {
+	if *it.pieces().ref(0) != c && !v.all && !v.aging && sh.reclaimableKind(it, v.nowMS) == 0 {
 		return moved
 	}
 	h := hash(sh.store.seed, it.DB(), it.Key())

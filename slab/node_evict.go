@@ -22,7 +22,7 @@ func (s *Store) evictNode(v *victim, word uint64, c ref) evictResult {
 		return kept // a node without an owner belongs to a dead tree, which will be freed
 	}
 	first := ref(binary.LittleEndian.Uint64(rootOf(it.wide(), 0))) == c
-	if first || v.all || sh.deadKind(it, v.nowMS) != 0 {
+	if first || v.all || sh.reclaimableKind(it, v.nowMS) != 0 {
 		switch sh.decideEviction(v, slot, it, hash(s.seed, it.DB(), it.Key())) {
 		case gone: // this node was freed with the item, or soon will be
 			s.freeChunk(it.ref())

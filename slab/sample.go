@@ -244,7 +244,7 @@ func (sh *shard) pickExpiring(v *victim, m *sparseMap) (candidate, bool) {
 func (sh *shard) newCandidate(v *victim, slot *uint64) candidate {
 	it := sh.store.item(refOf(slot))
 	c := candidate{decidingRun(it), sh.store.rank(v, *slot, it), min(it.Size(), runSize), it.Evictable() || it.OnTier()}
-	if sh.deadKind(it, v.nowMS) != 0 {
+	if sh.reclaimableKind(it, v.nowMS) != 0 {
 		c.rank = math.MinInt64
 	}
 	return c

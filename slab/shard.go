@@ -143,8 +143,8 @@ func (l *Locked) lookupSlot() *uint64 {
 	return l.slot
 }
 
-// Find looks up the key. It removes an expired (expiry <= nowMS) or flushed item and reports that in the result. With
-// KeepEnded, an expired item is reported but not removed.
+// Find looks up the key. It removes an expired (expiry <= nowMS) or flushed item and reports that in the result. On a
+// replica, an expired item may be reported but not removed; see expired.go.
 func (l *Locked) Find(nowMS int64) (Item, Lookup) {
 	if l.lookupSlot() == nil {
 		return Item{}, Miss
@@ -156,7 +156,7 @@ func (l *Locked) Find(nowMS int64) (Item, Lookup) {
 		return Item{}, Flushed
 	}
 	if it.bits()&bitExpiry != 0 && it.expired(nowMS) {
-		if l.h.s.keepsEnded.Load() {
+		if l.h.s.keepsExpired(it) {
 			return Item{}, Expired
 		}
 		l.sh.countDead(&l.h.tally, it)

@@ -51,7 +51,7 @@ func (v *victim) keeps(sh *shard, it Item) bool {
 		return true
 	}
 	shield := sh.store.shield()
-	if shield == NoShield || v.aging || sh.deadKind(it, v.nowMS) != 0 {
+	if shield == NoShield || v.aging || sh.reclaimableKind(it, v.nowMS) != 0 {
 		return false
 	}
 	if it.Evictable() {

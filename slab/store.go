@@ -97,12 +97,14 @@ type Store struct {
 	policy       atomic.Uint32             // Scope and Order
 	own          func(slot uint16) bool    // see FlushOwn; nil means all slots
 	flushTo      func(slot uint16, seq uint64) uint64
+	ownerMS      func(slot uint16) int64 // see UseOwnerClocks; nil means OwnClock
 
 	snapshots  atomic.Int64                     // number of running snapshots
 	reportEnd  atomic.Pointer[func(Item, Kind)] // see ReportEnds
 	selecting  sync.Mutex                       // held to change loggedKinds, emittedKinds and observer
 	hasObjects atomic.Bool                      // the saved data includes containers
 	keepsEnded atomic.Bool                      // see KeepEnded
+	recovers   atomic.Bool                      // see SetRecovering
 	oldPeers   atomic.Bool                      // see SetOldPeers
 	cache      cacheState
 	zeroSeg    uint32 // an index segment that stays empty
@@ -181,6 +183,7 @@ type Handle struct {
 	spent int  // chunks scanned without success for the current reservation
 
 	longestHold atomic.Int64 // in nanoseconds, see NoteHold
+	tickMS      atomic.Int64 // the time of the last Tick
 
 	tally     tally
 	deadlines deadlineCursor
@@ -332,6 +335,7 @@ func (s *Store) openDomains(c *Config) {
 	s.victim.tally, s.victim.random = &s.evictTally, s.newRandom(loops)
 	for i := range s.handles {
 		s.handles[i] = Handle{s: s, tally: tally{source: uint16(i)}, domain: &s.domains[domainLoops+i%n], id: i, sweep: sweep{shard: i, items: make([]Item, 0, sweepDeads)}}
+		s.handles[i].tickMS.Store(s.startMS)
 		h := &s.handles[i]
 		h.victim.tally, h.evictTally.source = &h.evictTally, s.evictTally.source
 		h.victim.random = s.newRandom(i)

@@ -44,10 +44,6 @@ type crawler struct {
 // SetCrawler sets whether ticks reclaim dead items in the background. Reclaiming is on by default.
 func (s *Store) SetCrawler(on bool) { s.crawler.off.Store(!on) }
 
-// KeepEnded sets whether expired items stay in the store until they are removed or replaced. Lookups still miss them. A
-// replica needs this, because its master may have extended their TTL.
-func (s *Store) KeepEnded(on bool) { s.keepsEnded.Store(on) }
-
 // Crawl requests one pass over the whole store, to reclaim the dead items of the given groups (bit 0 is group 1). The
 // ticks of all handles perform the pass, regardless of SetCrawler. Crawl returns false if a pass is already in
 // progress.
@@ -84,6 +80,7 @@ type sweep struct {
 	reclaims      bool
 	lost          bool // remove items whose values the tier has dropped
 	checked, dead int
+	awaiting      int // expired items that await their owners; they must not slow down the search for the others
 
 	oldest [MaxGroups][Fixed]uint32 // collected in this round; see tally
 	items  []Item                   // removed items that have yet to be freed
@@ -94,6 +91,7 @@ type sweep struct {
 func (h *Handle) Tick(nowMS int64) {
 	s := h.s
 	s.nowMS.Store(nowMS)
+	h.tickMS.Store(nowMS)
 	s.searchAgain()
 	h.freeSpare()
 	if s.evicts {
@@ -122,7 +120,7 @@ func (h *Handle) sweepOn(nowMS int64) {
 	}
 	h.beginPurge()
 	w.nowMS, w.reclaims, w.checked, w.dead = nowMS, w.purgeLeft > 0 || !h.s.crawler.off.Load(), 0, 0
-	w.lost = h.s.sweepsLost()
+	w.lost, w.awaiting = h.s.sweepsLost(), 0
 	for work := 0; work < w.limit(); {
 		sh := &h.s.shards[w.shard]
 		before, from := w.dead, time.Now()
@@ -139,7 +137,7 @@ func (w *sweep) limit() int {
 	if w.purgeLeft > 0 && w.dead > w.checked/sweepRich {
 		return sweepWorkFlushed
 	}
-	if w.left > 0 || w.purgeLeft > 0 || w.dead > w.checked/sweepRich {
+	if w.left > 0 || w.purgeLeft > 0 || w.dead+w.awaiting > w.checked/sweepRich {
 		return sweepWorkMost
 	}
 	return sweepWork
@@ -312,6 +310,9 @@ func (h *Handle) sweepBucket(sh *shard, b bucket) {
 		switch kind := sh.deadKind(it, w.nowMS); {
 		case kind == 0 && w.lost && h.s.isLost(it):
 			h.sweepRemove(sh, p, it, KindEvict)
+		case kind == KindExpire && h.s.awaitsOwner(it, ExpiryGraceMS):
+			w.awaiting++
+			h.age(it, *p&freqMask, group)
 		case kind == 0 || kind == KindExpire && h.s.keepsEnded.Load():
 			h.age(it, *p&freqMask, group)
 			if it.IsObject() {

@@ -64,6 +64,11 @@
 // jobs that clients have just popped (deliveries.go, deliverycopies.go, deliverylog.go, receipts.go).
 // The failover prefers a replica that has evicted no keys on its own (evictions.go).
 //
+// # Expiry
+//
+// A replica removes an expired item only when the owner does, or when a watermark shows that the owner can no longer
+// extend the item's TTL (expiry.go).
+//
 // # Anti-entropy
 //
 // Every ten minutes, and after a failover, the owner compares per-slot checksums with its replicas and resyncs the

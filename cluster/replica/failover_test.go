@@ -27,6 +27,8 @@ type nodes struct {
 	t     *testing.T
 	state *topology.State
 	list  map[route.NodeID]*node
+
+	configure func(*Env) // may be nil
 }
 
 type node struct {
@@ -35,6 +37,8 @@ type node struct {
 	server link.Server
 	loop   sync.Mutex
 	disk   *disk // nil if the node keeps no log
+
+	isDeaf atomic.Bool // the node's input is delayed
 }
 
 // newNodes returns three nodes that all replicate one slot, the slot of the key "a". Node 1 owns that slot.
@@ -74,6 +78,9 @@ func (all *nodes) open(id route.NodeID, disk *disk) *node {
 	if disk != nil {
 		env.HasLog, env.Logged, env.WakeLoop = true, &disk.group, func(int) {}
 		stream.Log(disk.hurry)
+	}
+	if all.configure != nil {
+		all.configure(&env)
 	}
 	n.Replicator = New(env)
 	n.server = link.Server{
@@ -135,6 +142,9 @@ func (n *node) serve(c net.Conn) {
 		size, err := c.Read(buf)
 		if err != nil {
 			return
+		}
+		for n.isDeaf.Load() {
+			<-time.After(10 * time.Millisecond) // virtual time
 		}
 		in = append(in, buf[:size]...)
 	}

@@ -108,7 +108,7 @@ func (snd *sender) sendFlashValues(c *syncJob) (idle bool) {
 	default:
 		return false
 	}
-	reads, h, now := c.flash.reads, snd.env.Store.Handle(0), time.Now().UnixMilli()
+	reads, h, now := c.flash.reads, snd.env.Store.Handle(0), snd.copyTimeMS()
 	c.flash.reads, c.flash.bytes, c.flash.ended = nil, 0, nil
 	for i := range reads {
 		if k := h.Key(reads[i].db, reads[i].Key); c.slots.has(k.Slot) {

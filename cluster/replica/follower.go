@@ -37,6 +37,7 @@ type follower struct {
 	longest       int // bytes of the longest frame so far
 	inFlightBytes int
 	probe         lagProbe
+	watermark     followerWatermark
 
 	sealed          uint64  // number of frames queued so far
 	sealedBytes     uint64  // their total size

@@ -29,6 +29,7 @@ const (
 	frameDeliveries = 'd' // popped elements: see deliveries.go
 	frameKeptQuery  = 'e' // asks for the deliveries that the node keeps
 	frameReceipts   = 'R' // asks how much output has reached the clients of tunnels; see receipts.go
+	frameWatermark  = 'w' // a time in ms, its sender (u16), and the slots whose earlier changes the node has; see expiry.go
 	frameQuery      = 'a' // an epoch and a round; a node that knows the epoch returns its sequence for each slot
 )
 

@@ -211,7 +211,7 @@ func (snd *sender) resetReplica(c *syncJob) (done bool) {
 // the copy is complete.
 func (snd *sender) copyItems(c *syncJob) (done bool) {
 	if !c.scanned {
-		c.scanned = snd.env.Store.Handle(0).Walk(&c.cursor, time.Now().UnixMilli(), walkBuckets, func(it slab.Item) bool {
+		c.scanned = snd.env.Store.Handle(0).Walk(&c.cursor, snd.copyTimeMS(), walkBuckets, func(it slab.Item) bool {
 			if c.batch.Full() || c.flash.isFull() {
 				return false
 			}
@@ -227,6 +227,9 @@ func (snd *sender) copyItems(c *syncJob) (done bool) {
 	}
 	return c.scanned && len(c.flash.reads) == 0
 }
+
+// copyTimeMS returns the time by which a copy omits expired items. A copy has every item that a replica would keep.
+func (snd *sender) copyTimeMS() int64 { return snd.env.Store.EarliestNowMS() - slab.ExpiryGraceMS }
 
 // addItem adds an item to the batch, or to the next reads from flash. The item's shard is locked.
 func (c *syncJob) addItem(it slab.Item) {

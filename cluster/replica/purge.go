@@ -32,7 +32,7 @@ func (r *Replicator) newPurge(loop int, selects slotFilter, finish func(emptied 
 		for _, k := range keys {
 			key := h.Key(k.db, k.key)
 			l := h.Lock(&key)
-			if it, found := l.Find(out.NowMS); found == slab.Hit && goes(key.Slot) {
+			if it, found := l.Find(0); found == slab.Hit && goes(key.Slot) { // at time 0, because the store may keep expired items
 				l.Remove(it)
 			}
 			l.Unlock()

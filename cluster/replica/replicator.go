@@ -136,6 +136,7 @@ type Replicator struct {
 	applying     atomic.Bool   // see beginWhole
 	deliveries   deliveries
 	evictions    ownEvictions
+	clocks       ownerClocks
 	lacksCopies  atomic.Bool
 	removed      bool         // see Removed; guarded by ownership.mu
 	exiting      bool         // between Removed and the state without a table
@@ -154,6 +155,7 @@ func New(env Env) *Replicator {
 	r.countCopies(&topology.State{})
 	r.startedEmpty = env.Store.Stats().Items == 0
 	env.Stream.Own(func(slot uint16) bool { return env.Router.Load() == nil || r.ownership.executes(slot) })
+	env.Store.UseOwnerClocks(r.ownerMS)
 	if env.Hints != nil {
 		if err := clearHints(env.Hints); err != nil {
 			env.Log.Warn("hints of an earlier process could not be removed", "error", err)
@@ -245,6 +247,7 @@ func (r *Replicator) Follow(s *topology.State) (published func()) {
 	o.whole.Store(s.OneOwner)
 	r.noteFailovers(old, s)
 	r.countCopies(s)
+	r.clocks.follow(s, r.env.Self())
 	published = func() { r.publish(s) }
 	if s.Table == nil {
 		r.emptyStale()

@@ -92,6 +92,7 @@ func (r *Replicator) beginRound(n *round) bool {
 	for slot := range n.slots.all {
 		r.round[slot].Store(n.number)
 		r.stale.remove(slot)
+		r.clocks.expected.add(slot) // the owner may have a newer state
 		r.items[slot], r.minEpoch[slot] = 0, max(r.minEpoch[slot], n.since[slot])
 	}
 	return true

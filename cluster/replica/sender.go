@@ -35,6 +35,7 @@ type sender struct {
 	commitPoints   []commitPoint // unconfirmed groups
 	confirmedGroup record.Group  // the last confirmed group
 	confirmations  confirmations
+	watermark      pendingWatermark
 	batching       bool  // newer changes wait for a confirmation, see isBatching
 	replan         bool  // syncs must be planned again
 	unplanned      int64 // the value of closedCount when planSyncs last skipped a closed slot
@@ -70,7 +71,11 @@ func (snd *sender) run() {
 			snd.planSyncs(snd.state)
 			snd.buildRoutes(snd.state)
 		}
+		due := snd.isWatermarkDue()
 		sent := snd.flush()
+		if due {
+			snd.queueWatermarks()
+		}
 		for _, c := range snd.syncs {
 			sent = snd.stepSync(c) || sent
 		}
@@ -119,6 +124,7 @@ func (snd *sender) flush() (any bool) {
 func (snd *sender) pumpFollowers() (any bool) {
 	for _, f := range snd.followers {
 		any = f.pump() || any
+		f.sendWatermark()
 	}
 	snd.advanceCommitPoint(0)
 	if snd.batching && !snd.isBatching() {

@@ -243,6 +243,8 @@ func (s *session) apply(in []byte, out *wire.Out) (n int, next wire.Next) {
 		s.r.wakeAll()
 	case kind == framePositions && isPositions(b):
 		s.r.applyPositions(frameEpoch(s.frame), b)
+	case kind == frameWatermark && len(b) == watermarkBytes:
+		s.r.acceptWatermark(b)
 	case kind == frameDeliveries && (s.r.ignoresDeliveries(frameEpoch(s.frame)) || s.r.deliveries.keep(frameEpoch(s.frame), b)):
 	case kind == frameKeptQuery:
 		out.Buf, answer = s.r.deliveries.appendKept(append(out.Buf, replyApplied...)), ""

@@ -36,6 +36,8 @@ func (k *Keyspace) recover() (*effectlog.Tail, error) {
 	p := newPlayers(k)
 	defer p.End()
 	defer k.makeSlack()()
+	k.store.SetRecovering(true)
+	defer k.store.SetRecovering(false)
 	after, end, err := k.recoverSnapshot(p)
 	if err != nil {
 		return nil, err

@@ -1,0 +1,74 @@
+package slab
+
+import "math"
+
+// An expired item is invisible to clients, but a replica cannot always remove it. A change that the key's owner made
+// before the expiry may still be on its way, and a touch or a partial change carries no value from which to rebuild the
+// item. In a slot of another owner, an item therefore stays until it has expired by that owner's clock as well.
+
+// OwnClock is the time of a slot whose items expire by the store's clock alone.
+const OwnClock = math.MaxInt64
+
+// ExpiryGraceMS is how much longer a replica keeps an expired item while it does not need the memory. The slot's next
+// owner may have a clock that is behind, and extend the item's TTL.
+const ExpiryGraceMS = 30_000
+
+// UseOwnerClocks makes the store keep the items that expire after ownerMS(slot). That function returns a time of the
+// slot's owner, such that the store has all changes that the owner made earlier; or it returns OwnClock. It is called
+// under a shard lock. UseOwnerClocks is called before the loops run.
+func (s *Store) UseOwnerClocks(ownerMS func(slot uint16) int64) { s.ownerMS = ownerMS }
+
+// KeepEnded sets whether expired items stay in the store until they are removed or replaced. Lookups still miss them,
+// and eviction still removes them. A replica of a Redis master needs this, because the master may have extended their
+// TTL.
+func (s *Store) KeepEnded(on bool) { s.keepsEnded.Store(on) }
+
+// SetRecovering sets whether a log is being replayed. Its later records may extend a TTL that has ended by now, so
+// eviction then removes an expired item only if it may evict a live one, or if Restore would otherwise fail.
+func (s *Store) SetRecovering(on bool) { s.recovers.Store(on) }
+
+// EarliestNowMS returns a lower bound on the time of any later request. A loop reads the clock only between requests, so
+// a loop that is busy or paused may be behind NowMS.
+func (s *Store) EarliestNowMS() int64 {
+	earliest := int64(math.MaxInt64)
+	for i := range s.handles {
+		earliest = min(earliest, s.handles[i].tickMS.Load())
+	}
+	return earliest
+}
+
+// awaitsOwner reports whether the owner of an expired item may still extend its TTL.
+func (s *Store) awaitsOwner(it Item, graceMS int64) bool {
+	return s.ownerMS != nil && it.ExpiresAtMS() > s.ownerMS(uint16(it.stamp()&(Slots-1)))-graceMS
+}
+
+// keepsExpired reports whether an expired item must stay unless its memory is needed.
+func (s *Store) keepsExpired(it Item) bool {
+	return s.keepsEnded.Load() || s.awaitsOwner(it, ExpiryGraceMS)
+}
+
+// reclaimableKind is the version of deadKind for eviction. An item whose TTL may yet be extended counts as live.
+func (sh *shard) reclaimableKind(it Item, nowMS int64) Kind {
+	kind := sh.deadKind(it, nowMS)
+	if s := sh.store; kind == KindExpire && (s.awaitsOwner(it, 0) || s.recovers.Load() && !s.mayEvict(it)) {
+		return 0
+	}
+	return kind
+}
+
+// makeRoomToRestore is Restore's last resort after a failed search for memory, and reports whether another attempt is
+// worthwhile. The argument says whether the store was recovering when that search began.
+func (h *Handle) makeRoomToRestore(wasRecovering bool) bool {
+	if !h.restoring {
+		return false
+	}
+	if h.s.overdraw() {
+		return true
+	}
+	if wasRecovering {
+		h.s.SetRecovering(false)
+		h.s.searchAgain()
+		h.spent = 0
+	}
+	return wasRecovering
+}
