@@ -16,7 +16,8 @@ func applyPOSIXZone() {
 
 // posixZone parses a POSIX TZ rule. It returns nil if the rule has no offset or is the name of a zone.
 func posixZone(rule string) *time.Location {
-	if _, err := time.LoadLocation(rule); err == nil || !strings.ContainsAny(rule, "0123456789") || strings.ContainsAny(rule[:1], ":/") {
+	rule = strings.TrimPrefix(rule, ":")
+	if _, err := time.LoadLocation(rule); err == nil || !strings.ContainsAny(rule, "0123456789") || rule[0] == '/' {
 		return nil
 	}
 	// Build a zone file (RFC 8536) that has no transitions and has the rule as its footer. The data block has one zone

@@ -35,7 +35,8 @@ type FS interface {
 	Remove(name string) error
 	// MakeFolder creates a folder. It succeeds if the folder already exists.
 	MakeFolder(name string) error
-	// List returns the entries of the folder `name` ("." for the FS itself), sorted by name.
+	// List returns the entries of the folder `name` ("." for the FS itself), sorted by name. A link to a file has
+	// the mode of the link, and the size and time of the file.
 	List(name string) ([]fs.FileInfo, error)
 	// SyncFolder makes the creation, renaming and removal of the folder's entries durable.
 	SyncFolder(name string) error

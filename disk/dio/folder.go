@@ -180,10 +180,23 @@ func (d folder) List(name string) ([]fs.FileInfo, error) {
 		if err != nil {
 			return nil, err
 		}
+		if info.Mode()&fs.ModeSymlink != 0 {
+			if target, err := os.Stat(filepath.Join(path, info.Name())); err == nil && target.Mode().IsRegular() {
+				info = linkedFile{target, info.Mode()}
+			}
+		}
 		infos = append(infos, info)
 	}
 	return infos, nil
 }
+
+// A linkedFile describes a symbolic link by the size and time of the file that Open finds there.
+type linkedFile struct {
+	fs.FileInfo
+	mode fs.FileMode
+}
+
+func (f linkedFile) Mode() fs.FileMode { return f.mode }
 
 func (d folder) SyncFolder(name string) error {
 	path, err := d.writable("sync", name)
@@ -195,7 +208,10 @@ func (d folder) SyncFolder(name string) error {
 		return err
 	}
 	defer f.Close()
-	return f.Sync()
+	if err := f.Sync(); !errors.Is(err, syscall.EINVAL) && !errors.Is(err, errors.ErrUnsupported) {
+		return err
+	}
+	return nil // the file system cannot sync directories, as with some shared folders
 }
 
 func (d folder) Lock(name string) (io.Closer, error) {

@@ -70,3 +70,18 @@ func TestReadOnlyFolder(t *testing.T) {
 		t.Errorf("%v, %v", infos, err)
 	}
 }
+
+func TestListFollowsLinksToFiles(t *testing.T) {
+	root, target := t.TempDir(), filepath.Join(t.TempDir(), "elsewhere")
+	err := errors.Join(os.WriteFile(target, make([]byte, 1000), 0o600), os.Symlink(target, filepath.Join(root, "a")), os.Symlink("missing", filepath.Join(root, "b")))
+	if err != nil {
+		t.Fatal(err)
+	}
+	files, err := folder{root: root}.List(".")
+	if err != nil || len(files) != 2 {
+		t.Fatal(files, err)
+	}
+	if f := files[0]; f.Name() != "a" || f.Size() != 1000 || f.Mode()&os.ModeSymlink == 0 {
+		t.Errorf("%s has %d bytes and the mode %s", f.Name(), f.Size(), f.Mode())
+	}
+}
