@@ -20,6 +20,8 @@ const (
 	reportRetry  = time.Second
 	resetTimeout = 10 * time.Minute
 	partBytesMax = 4 << 20 // limit on the container data in one record
+	// A list is split only where it must be, because release 1.0.0-rc1 would insert a repeated part again.
+	listPartBytesMax = 256 << 20
 )
 
 // A syncJob brings a node up to date on some slots, by a full copy or by hinted handoff.
@@ -238,9 +240,12 @@ func (c *syncJob) addItem(it slab.Item) {
 		c.flash.add(it, 0)
 		return
 	case it.IsObject():
-		size := 0
+		size, most := 0, partBytesMax
+		if !it.MayChangeBetweenParts() {
+			most = listPartBytesMax
+		}
 		for from, first := []byte(nil), true; first || from != nil; first = false {
-			next, n := c.batch.AddPacked(it, it.Stamp(), from, partBytesMax)
+			next, n := c.batch.AddPacked(it, it.Stamp(), from, most)
 			from, size = next, size+n
 		}
 		c.to.longest = max(c.to.longest, size)
