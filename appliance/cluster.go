@@ -373,7 +373,7 @@ func (n *Node) clusterLoad() member.Load {
 	if mysql := n.monitored.Load(); mysql != nil {
 		load.Requests += int64(mysql.Statements().Totals().Count)
 	}
-	for _, row := range server.Snapshot(time.Now().UnixMilli()).General {
+	for _, row := range server.Snapshot(n.clocks.loop.NowMS()).General {
 		switch row.Name {
 		case "cmd_get", "cmd_set", "cmd_touch", "cmd_meta":
 			count, _ := strconv.ParseInt(row.Value, 10, 64)

@@ -25,7 +25,7 @@ type authentication struct {
 	tokens *credentials.Tokens // -Y; nil: none
 	sasl   *credentials.SASL   // -S; nil: none
 
-	loggedAt atomic.Int64 // Unix nanoseconds
+	loggedAt atomic.Int64 // loop time
 	silent   atomic.Int64 // failed attempts that were not logged since loggedAt
 }
 
@@ -97,9 +97,9 @@ func (n *Node) reloadCredentials() {
 
 // authFailed records a failed login. It runs on an event loop.
 func (n *Node) authFailed(peer *wire.Peer) {
-	a, now := &n.auth, time.Now().UnixNano()
+	a, now := &n.auth, n.clocks.loop.NowMS()
 	last := a.loggedAt.Load()
-	if now-last < int64(authLogEvery) || !a.loggedAt.CompareAndSwap(last, now) {
+	if now-last < authLogEvery.Milliseconds() || !a.loggedAt.CompareAndSwap(last, now) {
 		a.silent.Add(1)
 		return
 	}

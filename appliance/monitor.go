@@ -6,7 +6,6 @@ import (
 	"runtime/metrics"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/pandabeardb/panda/appliance/exporter"
 	"github.com/pandabeardb/panda/appliance/fingerprint"
@@ -32,7 +31,7 @@ func (n *Node) survey(r *status.Reading) (s survey) {
 		s.protocols = append(s.protocols, p)
 	}
 	if server := n.redis.server; server != nil {
-		s.redis = server.Report(time.Now().UnixMilli())
+		s.redis = server.Report(n.clocks.loop.NowMS())
 		s.protocols = append(s.protocols, redisProtocol(s.redis, n.redis.addresses))
 	}
 	if server := n.monitored.Load(); server != nil {

@@ -70,6 +70,7 @@ type Node struct {
 	shutdown  chan bool     // the shutdown command: true is graceful
 	admin     *admin.Server // nil without an admin address
 	started   time.Time
+	clocks    clocks
 	pulse     *pulse
 	saves     bool           // see saveAtEnd
 	next      *slab.Handover // receives the memory at shutdown; nil: it is freed
@@ -92,7 +93,8 @@ func newNode(ctx context.Context, c config.Config, log *slog.Logger, level *slog
 	n := &Node{config: c, log: log, level: level, shutdown: make(chan bool, 1), pulse: newPulse(c.Loops), given: given}
 	n.redis.node, n.redis.config, n.redis.log = n, &n.config, log
 	n.placement = planPlacement(&c)
-	startedMS := time.Now().UnixMilli()
+	n.clocks.loop, n.clocks.system = netio.NewSystemClock(), time.Now
+	startedMS := n.clocks.loop.NowMS()
 	var err error
 	if n.tls, err = loadCertificates(&c); err != nil {
 		return nil, err
@@ -126,6 +128,7 @@ func (n *Node) assemble(ctx context.Context, startedMS int64) error {
 		Loops:       c.Loops,
 		TickEvery:   tickEvery,
 		Tick:        n.tick,
+		Clock:       n.clocks.loop,
 		Log:         n.log,
 		Mode:        netio.Mode(c.IO.Mode),
 		Gather:      c.IO.Gather,
@@ -228,6 +231,7 @@ func (n *Node) sharedEnv(startedMS int64) worker.Env {
 // tick does a loop's periodic work.
 func (n *Node) tick(loop int, nowMS int64) {
 	n.pulse.tick(loop)
+	n.followSystemClock()
 	n.loops.Tick(loop, nowMS)
 	n.store.Handle(loop).Tick(n.memcache.Tick(loop, nowMS))
 	n.redis.tick(loop, nowMS)
@@ -245,6 +249,7 @@ func (n *Node) Start() error {
 		return err
 	}
 	n.redis.loaded = true
+	n.followSystemClock()
 	if n.member != nil {
 		n.member.WatchOldPeers(n.store.SetOldPeers)
 	}

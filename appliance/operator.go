@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"time"
 
 	"github.com/pandabeardb/panda/appliance/admin"
 	"github.com/pandabeardb/panda/appliance/config"
@@ -33,7 +32,7 @@ func (n *Node) listenAdmin() (err error) {
 	}
 	source := admin.Source{
 		Version:  n.config.Version,
-		Snapshot: func() memcache.Snapshot { return n.memcache.Snapshot(time.Now().UnixMilli()) },
+		Snapshot: func() memcache.Snapshot { return n.memcache.Snapshot(n.clocks.loop.NowMS()) },
 		Memory:   n.store.Stats,
 		Status:   n.addStatus,
 		Health:   n.health,

@@ -139,7 +139,7 @@ func (n *Node) reopenStore() error {
 	if err != nil {
 		return err
 	}
-	if err := n.openStore(time.Now().UnixMilli()); err != nil {
+	if err := n.openStore(n.clocks.loop.NowMS()); err != nil {
 		return err
 	}
 	return n.openTier()

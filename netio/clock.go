@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// Clock returns the time in milliseconds since the Unix epoch.
+// Clock returns the loops' time in milliseconds; see wire.Out.NowMS.
 type Clock interface {
 	NowMS() int64
 }
@@ -17,7 +17,8 @@ type systemClock struct {
 	startMS int64
 }
 
-func newSystemClock() *systemClock { return clockFrom(time.Now()) }
+// NewSystemClock returns a Clock that starts at the current Unix time, and ignores later steps of the system clock.
+func NewSystemClock() Clock { return clockFrom(time.Now()) }
 
 func clockFrom(now time.Time) *systemClock {
 	begun := -time.Duration(now.Nanosecond()) % time.Millisecond // round down to the millisecond, or every reading would lag by the remainder

@@ -11,7 +11,7 @@ import (
 // TestSystemClockIgnoresWallClock steps the wall clock by an hour in either direction, and checks that only monotonic
 // time counts.
 func TestSystemClockIgnoresWallClock(t *testing.T) {
-	if start := newSystemClock().start; !strings.Contains(start.String(), " m=") {
+	if start := NewSystemClock().(*systemClock).start; !strings.Contains(start.String(), " m=") {
 		t.Fatalf("the start has no monotonic reading: %v", start)
 	}
 	for _, step := range []time.Duration{time.Hour, -time.Hour} {
@@ -38,7 +38,7 @@ func withWall(t *testing.T, now time.Time, step time.Duration) time.Time {
 func TestSystemClockCounts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		start := time.Now().UnixMilli()
-		c := newSystemClock()
+		c := NewSystemClock()
 		for passed := int64(0); passed < 5000; passed += 17 {
 			if got := c.NowMS(); got != start+passed {
 				t.Fatalf("after %d ms the clock has advanced by %d", passed, got-start)

@@ -74,7 +74,7 @@ func New(c Config) (*Server, error) {
 	}
 	s := &Server{config: c, clock: c.Clock, log: c.Log, tickEnd: make(chan struct{}), tickSoon: make(chan struct{}, 1), emptied: make(chan struct{}, 1)}
 	if s.clock == nil {
-		s.clock = newSystemClock()
+		s.clock = NewSystemClock()
 	}
 	if s.log == nil {
 		s.log = slog.New(slog.DiscardHandler)

@@ -31,7 +31,7 @@ func (s *Store) summary(nowMS int64, state []Field, progress func(done, of int64
 	s.settle()
 	m := &metadata{
 		settings: s.fileSettings, state: state, layout: layoutOf(s.classes, s.withTier), groups: s.groups.name(),
-		arenaBytes: int64(len(s.arena.runs)) << runShift, seed: s.seed, startMS: s.startMS, stopMS: nowMS,
+		arenaBytes: int64(len(s.arena.runs)) << runShift, seed: s.seed, startMS: s.startMS.Load(), stopMS: nowMS,
 		shards: make([]savedShard, len(s.shards)), runs: make([]savedRun, s.arena.fresh),
 		seqs: s.Sequences(), marks: s.bySlot(false, func(sh *shard) []uint64 { return sh.marks }),
 	}

@@ -86,7 +86,7 @@ type Store struct {
 	evicts       bool
 	lockFree     bool // Peek and Foresee may read without a lock
 	seed         uint64
-	startMS      int64
+	startMS      atomic.Int64  // start of the access clock; see StepClock
 	loggedKinds  atomic.Uint32 // the Kinds that the log receives
 	emittedKinds atomic.Uint32 // the Kinds that the log or the Observer receives
 	observer     atomic.Pointer[Observer]
@@ -235,7 +235,8 @@ func (s *Store) open(c *Config) error {
 		return ErrShards
 	}
 	s.shards, s.shardMask = make([]shard, c.Shards), uint16(c.Shards-1)
-	if s.seed, s.startMS = c.Seed, c.StartMS; s.seed == 0 {
+	s.startMS.Store(c.StartMS)
+	if s.seed = c.Seed; s.seed == 0 {
 		s.seed = rand.Uint64()
 	}
 	if s.system = c.system; s.system == nil {
@@ -335,7 +336,7 @@ func (s *Store) openDomains(c *Config) {
 	s.victim.tally, s.victim.random = &s.evictTally, s.newRandom(loops)
 	for i := range s.handles {
 		s.handles[i] = Handle{s: s, tally: tally{source: uint16(i)}, domain: &s.domains[domainLoops+i%n], id: i, sweep: sweep{shard: i, items: make([]Item, 0, sweepDeads)}}
-		s.handles[i].tickMS.Store(s.startMS)
+		s.handles[i].tickMS.Store(s.startMS.Load())
 		h := &s.handles[i]
 		h.victim.tally, h.evictTally.source = &h.evictTally, s.evictTally.source
 		h.victim.random = s.newRandom(i)
@@ -395,7 +396,9 @@ func (s *Store) Close() error {
 func (s *Store) Handle(i int) *Handle { return &s.handles[i] }
 
 // seconds converts a time to the access clock.
-func (s *Store) seconds(nowMS int64) uint32 { return uint32((nowMS-s.startMS)/1000) & accessMask }
+func (s *Store) seconds(nowMS int64) uint32 {
+	return uint32((nowMS-s.startMS.Load())/1000) & accessMask
+}
 
 // SetLimit changes the memory limit. If it is lowered, ticks evict the excess.
 func (s *Store) SetLimit(limitBytes int64) error {

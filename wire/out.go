@@ -21,6 +21,7 @@ type Out struct {
 
 	// NowMS is the time of this wake-up: milliseconds since the Unix epoch at
 	// process start plus monotonic time, so that it never runs backwards.
+	// This loop time is for durations. Expiry uses worker.Shared.UnixMS of it.
 	NowMS int64
 
 	// ResumeAtMS is the deadline that a session sets when it returns Sleep. The session is resumed no later than that

@@ -186,7 +186,7 @@ func (s *session) reset(b, in []byte, out *wire.Out) (n int, next wire.Next) {
 	}
 	defer s.r.applyMu.Unlock()
 	round := parseRound(b)
-	if round == nil || s.r.adoptDatabases(s.loop, out.NowMS) != nil || !s.r.beginCopy(round) {
+	if round == nil || s.r.adoptDatabases(s.loop, s.r.env.Store.NowMS()) != nil || !s.r.beginCopy(round) {
 		out.Buf = append(out.Buf, errStaleRound.Error()...)
 		s.done()
 		return len(in), wire.More
@@ -207,7 +207,7 @@ func (r *Replicator) newCount(loop int) func(*wire.Out) (done bool) {
 	var cursor slab.Cursor
 	table, self, n := r.env.Router.Load(), r.env.Self(), 0
 	return func(out *wire.Out) (done bool) {
-		done = r.env.Store.Handle(loop).Walk(&cursor, out.NowMS, purgeBuckets, func(it slab.Item) bool {
+		done = r.env.Store.Handle(loop).Walk(&cursor, r.env.Store.NowMS(), purgeBuckets, func(it slab.Item) bool {
 			if it.DB() == 0 && table != nil && table.Owner(uint16(it.Stamp()&slotMask)) == self {
 				n++
 			}
@@ -253,7 +253,7 @@ func (s *session) apply(in []byte, out *wire.Out) (n int, next wire.Next) {
 		s.done()
 		return len(in), wire.More
 	case kind == frameRecords || kind == frameItems || kind == frameMissed:
-		if lost, err := s.applyRecords(kind, b, out.NowMS); err != nil {
+		if lost, err := s.applyRecords(kind, b, s.r.env.Store.NowMS()); err != nil {
 			answer, s.needsCopy = err.Error(), s.r.copies.Load()+1
 		} else if lost > 0 {
 			s.r.lost.Add(int64(lost))
@@ -303,7 +303,7 @@ func (s *session) applyRecords(kind byte, b []byte, nowMS int64) (lost int, err 
 		return 0, err
 	}
 	l := &s.r.loops[s.loop]
-	if l.players == nil || nowMS-l.madeMS > playersAge {
+	if age := nowMS - l.madeMS; l.players == nil || max(age, -age) > playersAge { // the clock may have been set back
 		l.players, l.madeMS = effects.NewPlayers(s.r.env.Store, nowMS, s.r.env.Store.Handle(s.loop)), nowMS
 	}
 	s.r.env.Stream.BeginApply()

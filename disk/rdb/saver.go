@@ -49,9 +49,10 @@ type State struct {
 	BeganMS int64
 	Keys    int64 // keys written to the current dump
 
-	SavedMS int64 // start time of the last successful dump; 0 if there is none
-	Changes int64 // the change count at that time
-	TriedMS int64 // end time of the last attempt
+	SavedMS int64     // start time of the last successful dump; 0 if there is none
+	Saved   time.Time // the same, for measuring its age
+	Changes int64     // the change count at that time
+	Tried   time.Time // end time of the last attempt
 	Took    time.Duration
 	Count   int64 // number of successful dumps
 	Err     error // result of the last attempt
@@ -183,10 +184,10 @@ func (s *Saver) save(p *Pass, locked bool, rest func()) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	x := &s.state
-	x.Running, x.Took, x.Err, x.TriedMS = false, time.Since(began), err, time.Now().UnixMilli()
+	x.Running, x.Took, x.Err, x.Tried = false, time.Since(began), err, time.Now()
 	if err == nil {
 		x.Count++
-		x.SavedMS, x.Changes = x.BeganMS, p.changes
+		x.SavedMS, x.Saved, x.Changes = x.BeganMS, began, p.changes
 	}
 	if s.Ended != nil {
 		s.Ended(*x)

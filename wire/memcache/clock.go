@@ -14,14 +14,16 @@ func (s *Server) expiresAtMS(exptime int32, nowMS int64) int64 {
 	return s.momentMS(int64(exptime), nowMS)
 }
 
-// momentMS converts a client's exptime to a time on the loops' clock. Only absolute times depend on the system clock,
-// and they use only its value at startup.
+// clockStartMS returns the Unix time at which memcached's clock would have started.
+func (s *Server) clockStartMS() int64 { return s.env.UnixMS(s.env.StartedAtMS) - startSlackMS }
+
+// momentMS converts a client's exptime to a Unix time.
 func (s *Server) momentMS(seconds, nowMS int64) int64 {
 	switch {
 	case seconds == 0:
 		return 0
-	case seconds < 0 || seconds > relativeMaxSeconds && seconds*1000 <= s.env.StartedAtMS-startSlackMS:
-		return s.pastMS
+	case seconds < 0 || seconds > relativeMaxSeconds && seconds*1000 <= s.clockStartMS():
+		return s.env.UnixMS(s.pastMS)
 	case seconds <= relativeMaxSeconds:
 		return nowMS + seconds*1000
 	default:
@@ -47,24 +49,25 @@ type debugClock struct {
 	frozenMS int64
 }
 
-// now returns the time that commands see: the loop's time, adjusted by debugtime.
+// now returns the time that commands see: the Unix time, adjusted by debugtime.
 func (s *Server) now(loopNowMS int64) int64 {
+	nowMS := s.env.UnixMS(loopNowMS)
 	if !s.debugging.Load() {
-		return loopNowMS
+		return nowMS
 	}
 	s.clock.mu.Lock()
 	defer s.clock.mu.Unlock()
 	if s.clock.paused {
 		return s.clock.frozenMS
 	}
-	return loopNowMS + s.clock.shiftMS
+	return nowMS + s.clock.shiftMS
 }
 
 func (s *Server) pauseClock(loopNowMS int64) {
 	s.clock.mu.Lock()
 	if !s.clock.paused {
 		s.clock.paused = true
-		s.clock.frozenMS = loopNowMS + s.clock.shiftMS
+		s.clock.frozenMS = s.env.UnixMS(loopNowMS) + s.clock.shiftMS
 	}
 	s.clock.mu.Unlock()
 	s.debugging.Store(true)

@@ -206,12 +206,29 @@ func TestDebugtime(t *testing.T) {
 	newRig(t, Config{}).dial().want("debugtime 1\r\n", "ERROR\r\n")
 }
 
-// TestRelativeExpiryIgnoresSystemClock checks that a relative expiry depends only on the loop's clock.
-func TestRelativeExpiryIgnoresSystemClock(t *testing.T) {
+// TestRelativeExpiryUsesTheLoopsClock checks that a relative expiry takes the time from the loop.
+func TestRelativeExpiryUsesTheLoopsClock(t *testing.T) {
 	r := newRig(t, Config{})
 	r.nowMS = startMS + 1<<40 // far from any real clock
 	p := r.dial()
 	p.want("set a 0 1 1\r\n1\r\nget a\r\n", "STORED\r\nVALUE a 0 1\r\n1\r\nEND\r\n")
 	r.nowMS += 1000
 	p.want("get a\r\n", "END\r\n")
+}
+
+func TestExpiryFollowsClockSteps(t *testing.T) {
+	for _, byMS := range []int64{7200_000, -7200_000} {
+		r := newRig(t, Config{})
+		p := r.dial()
+		p.want("set before 0 36000 1\r\n1\r\n", "STORED\r\n")
+		r.nowMS += 7000
+		r.server.env.StepClock(byMS)
+		now := (r.nowMS + byMS) / 1000
+		p.want("mg before t l\r\n", fmt.Sprintf("HD t%d l7\r\n", 36000-7-byMS/1000))
+		p.want(fmt.Sprintf("set absolute 0 %d 1\r\n1\r\nmg absolute t\r\n", now+600), "STORED\r\nHD t600\r\n")
+		p.want("set negative 0 -1 1\r\n1\r\nget negative\r\n", "STORED\r\nEND\r\n")
+		if stats, want := p.send("stats\r\n"), fmt.Sprintf("STAT uptime 9\r\nSTAT time %d\r\n", now); !strings.Contains(stats, want) {
+			t.Errorf("after a step of %d ms: %.100q, want %q", byMS, stats, want)
+		}
+	}
 }

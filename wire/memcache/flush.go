@@ -49,7 +49,7 @@ func (s *Server) flush(seconds, nowMS int64) {
 	second := nowMS / 1000
 	inSeconds := s.dialect == ascii.Old && s.config.CASDisabled // in that case an immediate flush also covers the current second
 	switch {
-	case seconds > relativeMaxSeconds && seconds*1000 <= s.env.StartedAtMS-startSlackMS:
+	case seconds > relativeMaxSeconds && seconds*1000 <= s.clockStartMS():
 		s.oldestMS.Store(0)
 		s.plan(noFlush) // a time before memcached's clock began cancels the flush
 		return

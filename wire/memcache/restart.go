@@ -36,7 +36,7 @@ func (s *Server) State() []slab.Field {
 		return slab.Field{Name: name, Value: strconv.FormatInt(n, 10)}
 	}
 	return append([]slab.Field{
-		field(stateStarted, s.env.StartedAtMS),
+		field(stateStarted, s.env.UnixMS(s.env.StartedAtMS)),
 		field(stateFlush, s.flushSecond.Load()),
 		field(stateOldest, s.oldestMS.Load()),
 		field(stateGID, int64(s.trace.number.Load())),

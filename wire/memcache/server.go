@@ -21,7 +21,7 @@ type Server struct {
 	env          Env
 	dialect      ascii.Dialect
 	classes      []int // slab classes of memcached, see size.go
-	pastMS       int64 // the expiry for a negative exptime: a time before the server started
+	pastMS       int64 // the expiry for a negative exptime: a loop time before the server started
 	turnRequests int   // -R, see turn.go
 	workers      []*worker
 

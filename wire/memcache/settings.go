@@ -24,7 +24,7 @@ func (s *Server) appendBasicSettings(l *statList, set *Settings) {
 	l.n("verbosity", s.verbosity.Load())
 	oldest := int64(0)
 	if at := s.oldestMS.Load(); at != 0 {
-		oldest = (at-(s.env.StartedAtMS-startSlackMS))/1000 - 1
+		oldest = (at-s.clockStartMS())/1000 - 1
 	}
 	l.n("oldest", oldest)
 	if set.Evictions {

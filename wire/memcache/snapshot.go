@@ -23,8 +23,8 @@ type Snapshot struct {
 // snapshotSteps limits the steps of one command. Listing all slab classes takes only a few.
 const snapshotSteps = 1 << 12
 
-// Snapshot runs the stats commands. Any goroutine may call it at any time. It does not run on a loop. Like the
-// commands, it locks one shard at a time.
+// Snapshot runs the stats commands at the given loop time. Any goroutine may call it. It does not run on a loop. Like
+// the commands, it locks one shard at a time.
 func (s *Server) Snapshot(nowMS int64) Snapshot {
 	return Snapshot{
 		General:  s.statRows("stats", nowMS),

@@ -263,7 +263,7 @@ func (s *Server) appendGeneral(w *worker) {
 func (s *Server) appendProcess(l *statList, nowMS int64, t *wire.Transport) {
 	set := &s.config.Settings
 	l.n("pid", int64(s.env.PID))
-	l.n("uptime", (nowMS-(s.env.StartedAtMS-startSlackMS))/1000-uptimeSlackSeconds)
+	l.n("uptime", (nowMS-s.clockStartMS())/1000-uptimeSlackSeconds)
 	l.n("time", nowMS/1000)
 	l.s("version", s.config.Compat.Version())
 	l.s("libevent", "none")

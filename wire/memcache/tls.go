@@ -43,7 +43,7 @@ func (s *Server) appendTLS(l *statList, nowMS int64, t *wire.Transport) {
 	}
 	since := c.RefreshedMS()
 	if since == 0 {
-		since = s.env.StartedAtMS - startSlackMS // the start of memcached's clock
+		since = s.clockStartMS()
 	}
 	l.n("time_since_server_cert_refresh", max(nowMS/1000-since/1000, 0))
 }

@@ -14,7 +14,7 @@ func (w *worker) beginTurn(s *session, out *wire.Out) {
 	server := w.server
 	w.DB, w.Strays = server.env.Store.CacheDatabase()
 	if server.debugging.Load() {
-		w.NowMS = server.now(w.NowMS)
+		w.NowMS = server.now(out.NowMS)
 	}
 	w.flushing = server.flushSecond.Load() != noFlush && server.flushDue(w.NowMS)
 	w.requests = server.turnRequests

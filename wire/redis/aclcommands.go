@@ -117,14 +117,14 @@ func (s *session) logRefusal(why acl.Reason, object, context string) {
 	srv := s.worker.server
 	srv.counts.denied[why].Add(1)
 	srv.refusals.Add(acl.Entry{Reason: why, Context: context, Object: object, User: s.user.Name, Client: s.line(s.worker.SeenMS, true)},
-		s.worker.SeenMS, int(min(srv.conf.Int("acllog-max-len"), slowLogMax)))
+		s.worker.SeenUnixMS(), int(min(srv.conf.Int("acllog-max-len"), slowLogMax)))
 }
 
 func (s *session) logRefusalAs(name string) {
 	srv := s.worker.server
 	srv.counts.denied[acl.ByAuth].Add(1)
 	srv.refusals.Add(acl.Entry{Reason: acl.ByAuth, Context: "toplevel", Object: "AUTH", User: name, Client: s.line(s.worker.SeenMS, true)},
-		s.worker.SeenMS, int(min(srv.conf.Int("acllog-max-len"), slowLogMax)))
+		s.worker.SeenUnixMS(), int(min(srv.conf.Int("acllog-max-len"), slowLogMax)))
 }
 
 func aclWhoAmI(c *command.Call) { c.BulkString(of(c).user.Name) }

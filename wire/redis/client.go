@@ -215,7 +215,7 @@ func clientList(c *command.Call) {
 		if other.killed.Load() && other != s || !f.matches(other, s) { // a killed client stays in server.clients until its loop closes it
 			continue
 		}
-		text.WriteString(other.line(c.NowMS, other == s) + "\n")
+		text.WriteString(other.line(c.LoopMS(), other == s) + "\n")
 	}
 	c.Verbatim("txt", text.String())
 }
@@ -223,7 +223,7 @@ func clientList(c *command.Call) {
 func clientInfo(c *command.Call) {
 	s := of(c)
 	s.show(c.Row)
-	c.Verbatim("txt", s.line(c.NowMS, true)+"\n")
+	c.Verbatim("txt", s.line(c.LoopMS(), true)+"\n")
 }
 
 func clientID(c *command.Call) { c.Int(of(c).id) }
@@ -437,7 +437,7 @@ func clientPause(c *command.Call) {
 		return
 	}
 	p := &of(c).worker.server.pause
-	if p.active(c.NowMS) { // an active pause can only be extended or made stricter
+	if p.active(c.LoopMS()) { // an active pause can only be extended or made stricter
 		writesOnly = writesOnly && p.writesOnly.Load()
 	}
 	p.writesOnly.Store(writesOnly)

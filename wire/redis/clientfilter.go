@@ -71,7 +71,7 @@ func (f *clientFilter) parse(c *command.Call) bool {
 // of arguments that the value occupies. It returns a nil test after writing an error.
 func (f *clientFilter) parseTest(c *command.Call, filter string, i int) (test func(*session) bool, values int) {
 	name := strings.TrimPrefix(filter, "not-")
-	srv, value, nowMS := of(c).worker.server, string(c.Args[i]), c.NowMS
+	srv, value, nowMS := of(c).worker.server, string(c.Args[i]), c.LoopMS()
 	n, isNumber := resp.ParseInt(c.Args[i])
 	switch kind, isKind := clientType(value); {
 	case filter == "id":

@@ -129,8 +129,9 @@ func (w *worker) endWaits(db uint16, name []byte) {
 		if t.row.Name != "xreadgroup" {
 			continue
 		}
-		w.call.NowMS = w.SeenMS
-		w.space.Lock(name, w.SeenMS)
+		w.call.NowMS = w.SeenUnixMS()
+		w.call.StepMS = w.call.NowMS - w.SeenMS
+		w.space.Lock(name, w.call.NowMS)
 		w.serve(t, name)
 		w.replyToServed()
 		w.space.Unlock()
@@ -161,7 +162,7 @@ func (w *worker) lacksStream(db uint16, name []byte) bool {
 	}
 	w.space.Select(db)
 	defer w.space.Forget()
-	if !w.space.TryLock(w.space.Expect(name), w.SeenMS) {
+	if !w.space.TryLock(w.space.Expect(name), w.SeenUnixMS()) {
 		return false
 	}
 	defer w.space.Unlock()

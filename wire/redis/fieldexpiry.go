@@ -47,7 +47,7 @@ func (w *worker) removeExpiredOf(k *slab.DueKey) (more bool) {
 	}
 	w.space.Select(db)
 	defer w.space.Forget()
-	if !w.space.TryLock(w.space.Expect(k.Name), w.SeenMS) {
+	if !w.space.TryLock(w.space.Expect(k.Name), w.SeenUnixMS()) {
 		return false
 	}
 	c.Events = c.Events[:0]

@@ -122,13 +122,13 @@ var executablePath = sync.OnceValues(os.Executable)
 
 func infoServer(w *worker, i *infoWriter) {
 	srv := w.server
-	up := (w.SeenMS - srv.env.StartedAtMS) / 1000
+	up, nowMS := (w.SeenMS-srv.env.StartedAtMS)/1000, srv.env.UnixMS(w.SeenMS)
 	executable, _ := executablePath()
 	i.lines("redis_version", srv.conf.RedisVersion(), "redis_git_sha1", "00000000", "redis_git_dirty", 0, "redis_build_id", "panda-"+srv.env.Version,
 		"redis_mode", "standalone", "os", runtime.GOOS+" "+runtime.GOARCH, "arch_bits", 64, "monotonic_clock", "POSIX clock_gettime",
 		"multiplexing_api", "epoll", "atomicvar_api", "go", "gcc_version", "0.0.0", "process_id", srv.env.PID, "process_supervised", "no",
-		"run_id", srv.runID, "tcp_port", srv.conf.Shown("port"), "server_time_usec", w.SeenMS*1000, "uptime_in_seconds", up, "uptime_in_days", up/86400,
-		"hz", srv.conf.Text("hz"), "configured_hz", srv.conf.Text("hz"), "lru_clock", w.SeenMS/1000&(1<<24-1), "executable", executable,
+		"run_id", srv.runID, "tcp_port", srv.conf.Shown("port"), "server_time_usec", nowMS*1000, "uptime_in_seconds", up, "uptime_in_days", up/86400,
+		"hz", srv.conf.Text("hz"), "configured_hz", srv.conf.Text("hz"), "lru_clock", nowMS/1000&(1<<24-1), "executable", executable,
 		"config_file", srv.conf.File, "io_threads_active", 0, "panda_version", srv.env.Version, "panda_loops", srv.env.Loops)
 	if zone := srv.conf.Text("availability-zone"); zone != "" {
 		i.line("availability_zone", strings.Join(strings.Fields(zone), " "))

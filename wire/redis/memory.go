@@ -118,7 +118,7 @@ func (w *worker) holdLimit(limit *smallLimit) {
 		return
 	}
 	over := w.usedMemory() > limit.bytes
-	if over && !w.locked && srv.oldestScript() == nil && w.Handle.RemoveFlushed(w.SeenMS) {
+	if over && !w.locked && srv.oldestScript() == nil && w.Handle.RemoveFlushed(w.SeenUnixMS()) {
 		over = w.usedMemory() > limit.bytes
 	}
 	for over && limit.policy != "noeviction" && srv.knobs.smallLimit.Load() == limit {
@@ -154,13 +154,13 @@ func (w *worker) evictOne(policy string) bool {
 	for i := range list {
 		v := &list[i]
 		w.space.Select(v.db)
-		w.space.Lock(v.name, w.SeenMS)
+		w.space.Lock(v.name, w.SeenUnixMS())
 		v.rank = w.space.EvictionRank(v.name)
 		w.space.Unlock()
 	}
 	v := slices.MinFunc(list, func(a, b victim) int { return cmp.Compare(a.rank, b.rank) })
 	w.space.Select(v.db)
-	w.space.Lock(v.name, w.SeenMS)
+	w.space.Lock(v.name, w.SeenUnixMS())
 	gone := w.space.Remove(v.name)
 	w.space.End()
 	if srv := w.server; gone && srv.tracking.Any() {
@@ -201,7 +201,7 @@ func (w *worker) appendVictims(list []victim, want int, volatile bool) []victim 
 	}
 	cursor := w.Handle.EvictionCursor()
 	for range 2 { // wrap around to the keys before the random position
-		for len(list) < want && !w.Handle.Walk(&cursor, w.SeenMS, walkBuckets, look) {
+		for len(list) < want && !w.Handle.Walk(&cursor, w.SeenUnixMS(), walkBuckets, look) {
 		}
 		if len(list) >= want {
 			break

@@ -28,10 +28,10 @@ type CommandReport struct {
 // A DatabaseReport counts the keys of a database.
 type DatabaseReport struct{ Keys, Expiring, MeanTTLMS int64 }
 
-// Report returns the server's statistics without running a command. Any goroutine may call it.
-func (srv *Server) Report(nowMS int64) *Report {
-	w := &worker{server: srv}
-	w.SeenMS, w.call.NowMS = nowMS, nowMS
+// Report returns the server's statistics at the given loop time, without running a command. Any goroutine may call it.
+func (srv *Server) Report(loopMS int64) *Report {
+	w, nowMS := &worker{server: srv}, srv.env.UnixMS(loopMS)
+	w.SeenMS, w.call.NowMS = loopMS, nowMS
 	var text infoWriter
 	for _, s := range infoSections {
 		if s.initial && s.name != "Keyspace" {

@@ -22,7 +22,7 @@ type rewrites struct {
 func bgRewriteAOF(c *command.Call) {
 	srv := of(c).worker.server
 	if srv.env.Snapshot != nil {
-		if err := srv.startRewrite(c.NowMS); err != nil {
+		if err := srv.startRewrite(c.LoopMS()); err != nil {
 			c.Error("ERR " + err.Error())
 			return
 		}

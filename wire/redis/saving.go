@@ -1,9 +1,11 @@
 package redis
 
 import (
+	"cmp"
 	"net"
 	"slices"
 	"sync/atomic"
+	"time"
 
 	"github.com/pandabeardb/panda/disk/rdb"
 	"github.com/pandabeardb/panda/wire/redis/dump"
@@ -189,20 +191,23 @@ func (srv *Server) dumps() (s rdb.State) {
 
 // lastSave returns the time of the last dump, or else of the server's start, in Unix seconds.
 func (srv *Server) lastSave() int64 {
-	return max(srv.dumps().SavedMS, srv.env.StartedAtMS) / 1000
+	return cmp.Or(srv.dumps().SavedMS, srv.env.StartedAtMS) / 1000
 }
 
-// retryMS is the delay before a failed dump is retried.
-const retryMS = 5000
+// dumpRetry is the delay before a failed dump is retried.
+const dumpRetry = 5 * time.Second
 
 // saveIfDue starts a dump if a save point has been reached.
 func (srv *Server) saveIfDue(nowMS int64) {
 	d := srv.dumps()
 	srv.saving.failed.Store(d.Err != nil && srv.conf.On("stop-writes-on-bgsave-error") && srv.savePoints() != "")
-	if srv.env.Saver == nil || d.Running || d.Err != nil && nowMS-d.TriedMS < retryMS {
+	if srv.env.Saver == nil || d.Running || d.Err != nil && time.Since(d.Tried) < dumpRetry {
 		return
 	}
-	changes, waited := srv.changes()-d.Changes, nowMS-max(d.SavedMS, srv.env.StartedAtMS)
+	changes, waited := srv.changes()-d.Changes, nowMS-srv.env.StartedAtMS
+	if d.Count > 0 {
+		waited = time.Since(d.Saved).Milliseconds()
+	}
 	if srv.isDumpRequired(d) || dump.Due(srv.savePoints(), changes, waited) {
 		_ = srv.env.Saver.Start(false) // an error means that a dump is already running, which is sufficient
 	}
@@ -251,7 +256,7 @@ func infoPersistence(w *worker, i *infoWriter) {
 	if d.Err != nil {
 		status = "err"
 	}
-	if d.TriedMS > 0 {
+	if !d.Tried.IsZero() {
 		took = int64(d.Took.Seconds())
 	}
 	if t := srv.counts.store.Load(); d.Running && t != nil {
@@ -263,7 +268,7 @@ func infoPersistence(w *worker, i *infoWriter) {
 		"rdb_bgsave_in_progress", flag(d.Running), "rdb_last_save_time", srv.lastSave(), "rdb_last_bgsave_status", status, "rdb_last_bgsave_time_sec", took,
 		"rdb_current_bgsave_time_sec", current, "rdb_saves", d.Count, "rdb_last_cow_size", 0, "rdb_last_load_keys_expired", 0, "rdb_last_load_keys_loaded", 0,
 		"aof_enabled", aof)
-	srv.rewrites.info(i, now, srv.isDumpRequired(d), d.Err != nil)
+	srv.rewrites.info(i, w.SeenMS, srv.isDumpRequired(d), d.Err != nil)
 	i.lines("aof_last_write_status", "ok", "aof_last_cow_size", 0,
 		"module_fork_in_progress", 0, "module_fork_last_cow_size", 0)
 }

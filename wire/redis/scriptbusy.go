@@ -14,7 +14,8 @@ func (s *session) Interrupts() bool { return s.worker.server.busy.Load() != nil 
 // feedBusy replaces Feed while this loop runs a script for too long. It must not use the worker's call and keys, which
 // belong to the script.
 func (s *session) feedBusy(in []byte, out *wire.Out) (used int, next wire.Next) {
-	c := &command.Call{Session: s, NowMS: out.NowMS}
+	nowMS := s.worker.server.env.UnixMS(out.NowMS)
+	c := &command.Call{Session: s, NowMS: nowMS, StepMS: nowMS - out.NowMS}
 	c.Buf, c.RESP3 = out.Buf, s.resp3
 	defer func() { out.Buf = c.Buf }()
 	if s.denied {

@@ -3,7 +3,6 @@ package redis
 import (
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"github.com/pandabeardb/panda/wire"
 	"github.com/pandabeardb/panda/wire/redis/acl"
@@ -330,7 +329,7 @@ func (s *session) send(from *worker, b []byte) {
 	s.mailing.Lock()
 	s.mail = append(s.mail, b...)
 	n, limit := int64(len(s.mail)), s.worker.server.knobs.pubsub.Load()
-	over := n > limit.Least && limit.Over(n, time.Now().UnixMilli(), &s.fullSinceMS)
+	over := n > limit.Least && limit.Over(n, 1+sinceStart().Milliseconds(), &s.fullSinceMS)
 	ask := !s.hasMail.Swap(true)
 	s.mailing.Unlock()
 	if over && !s.killed.Swap(true) {

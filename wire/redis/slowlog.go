@@ -19,12 +19,12 @@ func (w *worker) noteSlow(row *command.Spec, args [][]byte, took time.Duration) 
 		if row.Flags&command.Fast != 0 {
 			event = "fast-command"
 		}
-		srv.latency.Add(event, w.SeenMS/1000, took.Milliseconds())
+		srv.latency.Add(event, w.SeenUnixMS()/1000, took.Milliseconds())
 	}
 	if int64(took) < srv.knobs.slowNS.Load() || row.Flags&command.SkipSlowLog != 0 || w.current == nil {
 		return
 	}
-	e := stats.SlowLogEntry{AtSeconds: w.SeenMS / 1000, Microseconds: took.Microseconds(), Client: w.current.address(), Name: w.current.shown.nameText()}
+	e := stats.SlowLogEntry{AtSeconds: w.SeenUnixMS() / 1000, Microseconds: took.Microseconds(), Client: w.current.address(), Name: w.current.shown.nameText()}
 	slowWords, slowWordMax := int(srv.conf.Int("slowlog-entry-max-argc")), int(srv.conf.Int("slowlog-entry-max-string-len"))
 	for i, a := range row.HideSecrets(args) {
 		if i == slowWords-1 && len(args) > slowWords {

@@ -276,7 +276,7 @@ func (s *session) resumeWaiter() {
 		if int64(t.took) >= w.slowNS {
 			w.noteSlow(t.row, t.args, t.took)
 		}
-	case (t.over.Load() || t.untilMS > 0 && w.call.NowMS >= t.untilMS) && s.GiveUp():
+	case (t.over.Load() || t.untilMS > 0 && w.call.LoopMS() >= t.untilMS) && s.GiveUp():
 		w.stats.Note(t.row.ID, 0, false)
 		if !t.silent {
 			s.timeOut(t)

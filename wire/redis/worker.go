@@ -92,7 +92,7 @@ func (w *worker) beginTurn(s *session, out *wire.Out) {
 	w.current, w.pinnedBytes = s, 0
 	c := &w.call
 	c.Session, c.NowMS, c.Buf, c.RESP3, c.MayWait = s, w.NowMS, out.Buf, s.resp3, true
-	c.Tracked = s.deliveries != nil
+	c.StepMS, c.Tracked = w.NowMS-out.NowMS, s.deliveries != nil
 	w.space.SetLate(s.follows) // the master's changes apply even to keys that have expired by the local clock
 	w.space.SetNoTouch(s.noTouch)
 	w.space.Select(s.db)

@@ -35,7 +35,7 @@ type Env struct {
 	// SampleKeys enables HotKeys.
 	SampleKeys bool
 
-	StartedAtMS int64 // Unix time of the process's start, on the loops' clock (wire.Out.NowMS)
+	StartedAtMS int64 // the loop time of the process's start
 }
 
 // Errors of New.
@@ -47,7 +47,8 @@ var (
 // Shared holds the state that the loops of a node share.
 type Shared struct {
 	Env
-	hot []*sketch // one per loop; nil if sampling is off
+	hot    []*sketch    // one per loop; nil if sampling is off
+	stepMS atomic.Int64 // Unix time minus loop time; see clock.go
 }
 
 // New returns the state that the protocols' workers share.
@@ -91,11 +92,11 @@ func (s *Shared) Loop(i int) Loop {
 type Loop struct {
 	Index  int
 	Handle *slab.Handle
-	SeenMS int64 // the loop's time as of the last tick or turn
+	SeenMS int64 // the loop time as of the last tick or turn
 
 	// State of the current turn.
 	Out      *wire.Out
-	NowMS    int64  // the time that the turn's commands see; a protocol may override it after Begin
+	NowMS    int64  // the Unix time that the turn's commands see; a protocol may override it after Begin
 	DB       uint16 // the database that Key and Expect use
 	Strays   bool   // Key also looks for the item in the other database; see slab.Store.CacheDatabase
 	Observes bool   // reads must call Observe

@@ -17,7 +17,7 @@ const (
 
 // Begin starts a turn for the session that owns f.
 func (l *Loop) Begin(out *wire.Out, f *Fetches) {
-	l.Out, l.NowMS, l.SeenMS, l.fetches = out, out.NowMS, out.NowMS, f
+	l.Out, l.NowMS, l.SeenMS, l.fetches = out, l.shared.UnixMS(out.NowMS), out.NowMS, f
 	l.Work, l.Start = TurnWork, out.Len()
 	if l.log != nil {
 		l.log.BeginTurn()

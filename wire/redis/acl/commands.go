@@ -126,7 +126,7 @@ func (l *Log) Show(c *command.Call) {
 			c.BulkString(pair[1])
 		}
 		c.BulkString("age-seconds")
-		c.Double(float64(c.NowMS-e.CreatedMS) / 1000)
+		c.Double(float64(max(0, c.NowMS-e.CreatedMS)) / 1000)
 		c.BulkString("client-info")
 		c.BulkString(e.Client)
 		for _, pair := range []struct {

@@ -18,6 +18,8 @@ type Call struct {
 	Space *object.Space // the command's locked keys in the selected database
 	NowMS int64         // the time of the command: milliseconds since the epoch
 
+	StepMS int64 // the part of NowMS that is due to steps of the system clock; see LoopMS
+
 	// Ready is the key whose change has woken a blocked command, or nil on the first run. See Skips.
 	Ready []byte
 
@@ -38,7 +40,7 @@ type Call struct {
 
 	MayWait bool  // see Wait
 	Waits   bool  // the command waits for one of its keys, and has not replied
-	UntilMS int64 // the deadline of the wait; 0: no timeout
+	UntilMS int64 // the deadline of the wait, in loop time; 0: no timeout
 
 	scratch   []byte
 	collected []byte // see Collect
@@ -85,6 +87,9 @@ func (c *Call) NotifyIn(db uint16, class Class, event string, key []byte) {
 	c.Events = append(c.Events, Event{class, event, key, db + 1})
 }
 
+// LoopMS returns the time of the command on the loops' monotonic clock. Timeouts and ages use it.
+func (c *Call) LoopMS() int64 { return c.NowMS - c.StepMS }
+
 // Wait blocks the command until one of its keys changes. The handler must return without a reply; it is then run again
 // from the start. Wait returns false if the command may not block. The handler should then reply as for a timeout. A
 // timeoutMS of 0 means no timeout.
@@ -94,7 +99,7 @@ func (c *Call) Wait(timeoutMS int64) bool {
 	}
 	c.Waits, c.UntilMS = true, 0
 	if timeoutMS > 0 {
-		c.UntilMS = c.NowMS + timeoutMS
+		c.UntilMS = c.LoopMS() + min(timeoutMS, math.MaxInt64-c.LoopMS())
 	}
 	return true
 }

@@ -109,7 +109,7 @@ func (x *Syncing) acknowledge(c *command.Call, arg int) {
 	if !ok || x.replica == nil || x.pass != nil {
 		return
 	}
-	x.replica.Acknowledge(offset, c.NowMS)
+	x.replica.Acknowledge(offset, c.LoopMS())
 	if arg+2 < len(c.Args) && c.Is(arg+1, "fack") {
 		synced, _ := resp.ParseInt(c.Args[arg+2])
 		x.replica.AcknowledgeSync(synced)
@@ -124,7 +124,7 @@ func (x *Syncing) acknowledge(c *command.Call, arg int) {
 func sendDump(c *command.Call) {
 	s := c.Session.(server)
 	x := s.Syncing()
-	x.sentMS, x.pingMS = c.NowMS, 1000*s.Number("repl-ping-replica-period")
+	x.sentMS, x.pingMS = c.LoopMS(), 1000*s.Number("repl-ping-replica-period")
 	if x.pass != nil || x.replica != nil {
 		return // as in Redis, a repeated request is ignored
 	}
@@ -165,7 +165,7 @@ func sendDump(c *command.Call) {
 	if x.marks {
 		x.mark, x.reads = (rand.Text() + rand.Text())[:markSize], true
 		c.Buf = append(c.Buf, "$EOF:"+x.mark+"\r\n"...)
-		x.pass, x.askedMS, x.offered = k.Begin(dumpOutput{c}, true), c.NowMS, 0
+		x.pass, x.askedMS, x.offered = k.Begin(dumpOutput{c}, true), c.LoopMS(), 0
 		return
 	}
 	var whole wholeDump
@@ -256,9 +256,9 @@ func (x *Syncing) Whole() bool { return x.named && x.pass == nil && !x.reads && 
 // More writes the next part of the dump or of the changes, once the client has read its output. `busy` means that no
 // key can be locked now. More returns false if the client must start over.
 func (x *Syncing) More(c *command.Call, busy bool) bool {
-	x.askedMS = c.NowMS
+	x.askedMS = c.LoopMS()
 	if x.retryMS = 0; busy && x.pass != nil {
-		x.retryMS = c.NowMS + retryAfterMS
+		x.retryMS = c.LoopMS() + retryAfterMS
 		return true
 	}
 	for before, waits, reads := len(c.Buf), 0, 0; x.pass != nil && len(c.Buf)-before < dumpAhead && reads < flashReadsMax; {
@@ -270,7 +270,7 @@ func (x *Syncing) More(c *command.Call, busy bool) bool {
 		}
 		if progress == rdb.Busy {
 			if waits++; waits == busyTries {
-				x.retryMS = c.NowMS + 1
+				x.retryMS = c.LoopMS() + 1
 				return true
 			}
 		}
@@ -283,7 +283,7 @@ func (x *Syncing) More(c *command.Call, busy bool) bool {
 	case x.replica == nil:
 		return true
 	case x.pass != nil || x.reads:
-		x.sentMS = c.NowMS
+		x.sentMS = c.LoopMS()
 		return x.replica.Feed.Note() == nil
 	}
 	return x.sendChanges(c, busy)
@@ -292,7 +292,7 @@ func (x *Syncing) More(c *command.Call, busy bool) bool {
 // sendChanges writes the pending changes, or a PING if the link is idle.
 func (x *Syncing) sendChanges(c *command.Call, busy bool) bool {
 	if x.more = false; busy {
-		x.retryMS = c.NowMS + retryAfterMS
+		x.retryMS = c.LoopMS() + retryAfterMS
 		return true
 	}
 	s := c.Session.(server)
@@ -302,15 +302,15 @@ func (x *Syncing) sendChanges(c *command.Call, busy bool) bool {
 		x.lost = true
 		return false
 	}
-	if len(c.Buf) == before && c.NowMS-x.sentMS >= x.pingMS {
+	if len(c.Buf) == before && c.LoopMS()-x.sentMS >= x.pingMS {
 		c.Buf = resp.AppendRequest(c.Buf, "PING")
 	}
 	if !x.more && x.replica.Feed.HasPendingAckRequest() {
-		x.retryMS = c.NowMS + retryAfterMS
+		x.retryMS = c.LoopMS() + retryAfterMS
 	}
 	if len(c.Buf) > before {
 		x.replica.RecordSent(c.Buf[before:], int(s.Number("repl-backlog-size")))
-		x.sentMS = c.NowMS
+		x.sentMS = c.LoopMS()
 	}
 	return true
 }

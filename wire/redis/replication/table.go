@@ -22,7 +22,7 @@ func role(c *command.Call) {
 	if !ok {
 		c.Array(3)
 		c.BulkString("master")
-		list := s.shownReplicas(nil, c.NowMS)
+		list := s.shownReplicas(nil, c.LoopMS())
 		c.Int(s.Replicas.Offset())
 		c.Array(len(list))
 		for _, r := range list {

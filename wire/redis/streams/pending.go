@@ -355,7 +355,7 @@ func claimIdle(c *command.Call) {
 			gone = append(gone, p.ID)
 			continue
 		}
-		if c.NowMS-p.DeliveredMS < k.idleMS {
+		if max(0, c.NowMS-p.DeliveredMS) < k.idleMS { // the clock may have been set back
 			continue
 		}
 		if !k.take(c, s, g, p) {

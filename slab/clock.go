@@ -1,0 +1,13 @@
+package slab
+
+// StepClock tells the store that the times which it receives have jumped, because the system clock was set. Expiry
+// follows the step. The access clock does not, so idle times and the order of eviction are preserved; only the items
+// that a running command or tick touches meanwhile get a wrong access time.
+func (s *Store) StepClock(byMS int64) {
+	s.startMS.Add(byMS)
+	s.nowMS.Add(byMS)
+	for i := range s.handles {
+		s.handles[i].tickMS.Add(byMS)
+	}
+	s.census.complete.Store(0) // the totals may omit expired keys that are now valid again
+}
