@@ -29,14 +29,16 @@ func (g *Checker) anyView(t *ast.TableName, seen map[viewUse]bool, accept func(v
 	return accept(view, inside) || ast.Find(view.View.Query, func(below *ast.TableName) bool { return inside.anyView(below, seen, accept) })
 }
 
-// checkLockedViews checks that the definers may lock the tables that LOCK TABLES locks through views.
+// checkLockedViews checks that the session or a view's definer may lock each table that LOCK TABLES locks through the view.
 func (g *Checker) checkLockedViews(tables []*ast.TableName) error {
 	if !g.Personality.HasRevisedPrivileges() {
 		return nil
 	}
 	mayNotLock := func(view *planner.Source, inside *Checker) bool {
 		return ast.Find(view.View.Query, func(t *ast.TableName) bool {
-			return !inside.needsNoPrivileges(inside.resolveSchema(t.Schema), t.Name) && inside.checkLockTables(t) != nil
+			named := *t
+			named.Schema = inside.resolveSchema(t.Schema)
+			return !inside.needsNoPrivileges(named.Schema, t.Name) && inside.checkLockTables(t) != nil && g.checkLockTables(&named) != nil
 		})
 	}
 	seen := map[viewUse]bool{}
