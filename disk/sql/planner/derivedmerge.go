@@ -187,7 +187,9 @@ func (t *Table) mergedColumn(stored *eval.Column) eval.Expression {
 
 // isColumn reports whether an expression is a column of the table.
 func (t *Table) isColumn(e eval.Expression, column int) bool {
-	e = withoutRollup(e)
+	if e = withoutRollup(e); e != nil && e == t.nullableColumns[column] {
+		return true
+	}
 	if widened, ok := e.(*widenedColumn); ok {
 		e = widened.stored
 	}

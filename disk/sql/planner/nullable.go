@@ -69,17 +69,29 @@ func (n *nullExtended) Eval(ctx *eval.Context) values.Value {
 	return n.of.Eval(ctx)
 }
 
-// asNullable returns an expression with the same value and a nullable type. It does not change e, which is shared.
-func asNullable(e eval.Expression) eval.Expression {
+// asNullable returns the expression of a merged column with a nullable type. It does not change e, which is shared.
+func (t *Table) asNullable(e eval.Expression, column int) eval.Expression {
 	if e.Type().Nullable || eval.IsConstant(e) {
 		return e
 	}
-	if c, ok := e.(*eval.Column); ok {
-		return nullExtend(c, c.Row)
+	if t.nullableColumns == nil {
+		t.nullableColumns = map[int]eval.Expression{}
 	}
-	n := &nullableValue{of: e, typ: *e.Type()}
-	n.typ.Nullable = true
-	return n
+	nullable := t.nullableColumns[column] // isColumn recognizes a column by its node
+	if nullable != nil {
+		return nullable
+	}
+	if c, ok := e.(*eval.Column); ok {
+		nullable = nullExtend(c, c.Row)
+	} else {
+		nullable = &nullableValue{of: e, typ: *e.Type()}
+		nullable.Type().Nullable = true
+	}
+	if origin, derived := t.planner.derivedColumns[e]; derived {
+		t.planner.derivedColumns[nullable] = origin
+	}
+	t.nullableColumns[column] = nullable
+	return nullable
 }
 
 type nullableValue struct {

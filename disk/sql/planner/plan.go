@@ -253,10 +253,11 @@ type Table struct {
 	mergedView      *mergedView       // set for a view whose tables are read in its place
 	mergedColumns   []eval.Expression // not nil for a derived table whose tables are read in its place
 	widenedColumns  []widenedColumn
-	view            *viewReference   // the view through which the statement names the table, or nil
-	inMergedView    bool             // a base table of a merged view
-	checker         PrivilegeChecker // nil allows everything
-	tablePrivileges Privilege        // privileges that apply to all its columns
+	nullableColumns map[int]eval.Expression // see asNullable
+	view            *viewReference          // the view through which the statement names the table, or nil
+	inMergedView    bool                    // a base table of a merged view
+	checker         PrivilegeChecker        // nil allows everything
+	tablePrivileges Privilege               // privileges that apply to all its columns
 }
 
 // TableByNumber returns another table of the same statement.

@@ -214,7 +214,7 @@ func (s *scope) columnRef(t *Table, column int) eval.Expression {
 		s.planner.deny(t.mergedView.denied[column])
 		s.reads = s.reads.Union(t.mergedView.reads[column])
 		if mayLackRow {
-			return asNullable(t.mergedView.columns[column])
+			return t.asNullable(t.mergedView.columns[column], column)
 		}
 		return t.mergedView.columns[column]
 	}
@@ -250,7 +250,7 @@ func (s *scope) columnRef(t *Table, column int) eval.Expression {
 		e := t.mergedColumn(c)
 		reads, _ := tablesRead(e)
 		if s.reads = s.reads.Union(reads); mayLackRow {
-			return asNullable(t.withDeclaredType(e, column))
+			return t.asNullable(t.withDeclaredType(e, column), column)
 		}
 		return t.withDeclaredType(e, column)
 	}

@@ -10,7 +10,9 @@ func TestNullFromColumnsThatAreNotNull(t *testing.T) {
 	p := newPair(t)
 	p.must(`SET sql_mode = ''; CREATE TABLE s (a INT NOT NULL, n INT); INSERT INTO s VALUES (1, NULL), (2, 0), (3, 1);
 		CREATE TABLE none (a INT NOT NULL); CREATE VIEW merged AS SELECT a FROM none; CREATE VIEW computed AS SELECT a + 1 a FROM none`)
+	p.must("CREATE VIEW next AS SELECT a + 1 x, a FROM s WHERE a = 2")
 	for _, query := range []string{
+		"SELECT x, COUNT(*) c FROM next HAVING next.x > 0", "SELECT a z, COUNT(*) c FROM next HAVING a > 0",
 		"SELECT a FROM s WHERE (a > ALL (SELECT n FROM s)) IS NULL", "SELECT COUNT(a < ANY (SELECT n FROM s)) c FROM s",
 		"SELECT ISNULL(a > ALL (SELECT MAX(a) FROM none)) x FROM s", "SELECT ISNULL(a + 9 > ALL (SELECT a FROM s GROUP BY a WITH ROLLUP)) x FROM s",
 	} {
