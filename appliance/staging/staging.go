@@ -17,16 +17,21 @@ import (
 // result is complete.
 const (
 	stagingName = ".panda-restoring"
-	formerName  = ".panda-restore" // earlier releases started servers beside it, so it proves nothing
+	formerName  = ".panda-restore" // earlier releases started servers beside it, so it counts only in an empty directory
 )
 
 // Check refuses a directory in which a restore is running or has not finished. A server would start there without the
 // data, and without its accounts.
 func Check(dir string) error {
-	if _, err := os.Lstat(filepath.Join(dir, stagingName)); err != nil {
-		return nil // the caller reports a directory that cannot be read
+	for _, name := range []string{stagingName, formerName} {
+		if _, err := os.Lstat(filepath.Join(dir, name)); err != nil {
+			continue // the caller reports a directory that cannot be read
+		}
+		if others, _ := otherEntries(dir); name == stagingName || len(others) == 0 {
+			return fmt.Errorf("a restore into %s has not finished (%s exists); if it is no longer running, empty the directory and repeat the restore", dir, name)
+		}
 	}
-	return fmt.Errorf("a restore into %s has not finished (%s exists); if it is no longer running, empty the directory and repeat the restore", dir, stagingName)
+	return nil
 }
 
 // otherEntries lists a directory, except for staging directories and the file system's own entry.

@@ -35,7 +35,10 @@ func TestCheckRefusesEveryUnfinishedState(t *testing.T) {
 
 	dir = t.TempDir()
 	must(os.Mkdir(filepath.Join(dir, formerName), 0o700))
-	want("left by an earlier release", dir, false)
+	want("left by an earlier release", dir, true)
+	must(os.WriteFile(filepath.Join(dir, "a"), nil, 0o600))
+	want("used by an earlier release", dir, false)
+	must(os.Remove(filepath.Join(dir, "a")))
 	_, end, err = Prepare(dir, false)
 	must(err)
 	must(os.WriteFile(filepath.Join(dir, "a"), nil, 0o600))

@@ -115,8 +115,8 @@ type pendingTransaction struct {
 	unframed                bool  // the cache has one statement that needs no BEGIN
 	createsTable            bool
 	zone                    string // for BEGIN; see binlog.Dialect.NeedsZone
-	mode                    uint64 // for BEGIN: the sql_mode in which a table with a functional key was first written
-	hasMode                 bool
+	mode                    uint64 // for BEGIN: the sql_mode in which a functional key, or else a CHECK, was first evaluated
+	hasMode, modeOfKey      bool
 	unlogged                *planner.Source // a table of InnoDB that was written with sql_log_bin = 0
 }
 

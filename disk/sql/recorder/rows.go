@@ -100,8 +100,10 @@ func (r *Recorder) addRow(s *stream, source *planner.Source, before, after [][]b
 	if len(images) > binlog.EventSizeMax-tableMapBytesMax {
 		return errEventTooLarge
 	}
-	if columns := source.Table.Columns; !r.pending.hasMode && after != nil && columns[len(columns)-1].Functional {
-		r.pending.mode, r.pending.hasMode = uint64(r.session.Mode), true
+	if t := source.Table; after != nil && !r.pending.modeOfKey {
+		if keyed := t.Columns[len(t.Columns)-1].Functional; keyed || !r.pending.hasMode && len(t.Checks) > 0 {
+			r.pending.mode, r.pending.hasMode, r.pending.modeOfKey = uint64(r.session.Mode), true, keyed
+		}
 	}
 	flags := r.rowsFlags()
 	if s.source != source || s.header.Type != kind || s.flags != flags || s.cache.Len()-s.start+int64(len(images)) > int64(r.server.RowEventBytes) {
