@@ -47,10 +47,11 @@ func (s *Store) keepsExpired(it Item) bool {
 	return s.keepsEnded.Load() || s.awaitsOwner(it, ExpiryGraceMS)
 }
 
-// reclaimableKind is the version of deadKind for eviction. An item whose TTL may yet be extended counts as live.
+// reclaimableKind is the version of deadKind for eviction. An item whose TTL may yet be extended counts as live,
+// unless it could be evicted anyway: it was written recently, so the policy would evict live items in its place.
 func (sh *shard) reclaimableKind(it Item, nowMS int64) Kind {
 	kind := sh.deadKind(it, nowMS)
-	if s := sh.store; kind == KindExpire && (s.awaitsOwner(it, 0) || s.recovers.Load() && !s.mayEvict(it)) {
+	if s := sh.store; kind == KindExpire && (s.recovers.Load() || s.awaitsOwner(it, 0)) && !s.mayEvict(it) {
 		return 0
 	}
 	return kind

@@ -123,3 +123,16 @@ func TestEarliestNowIsTheSlowestLoops(t *testing.T) {
 		t.Errorf("%d after it", s.EarliestNowMS())
 	}
 }
+
+func TestExpiredItemsAreEvictedBeforeLiveOnes(t *testing.T) {
+	s := newStore(t, Config{LimitBytes: 8 << 20, Loops: 1, Evict: true})
+	h, value := s.Handle(0), make([]byte, 100)
+	s.UseOwnerClocks(func(uint16) int64 { return testStartMS })
+	h.Tick(testStartMS + 1000)
+	for i := range 200_000 {
+		set(t, h, fmt.Sprint(i), value, Spec{Evictable: true, ExpiresAtMS: testStartMS + 1})
+	}
+	if stats := s.Stats(); stats.Evictions > 0 || stats.Reclaimed == 0 {
+		t.Errorf("%d items were evicted as live ones, and %d reclaimed", stats.Evictions, stats.Reclaimed)
+	}
+}
