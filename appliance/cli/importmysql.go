@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"os/signal"
+	"strings"
 	"syscall"
 	"time"
 
@@ -124,7 +125,11 @@ func (m *mysqlImport) run(ctx context.Context, stdout, stderr io.Writer) int {
 	case r.Databases+r.Accounts == 0:
 		fmt.Fprintln(stdout, "the source has nothing to import")
 	}
-	if r.Unconfirmed {
+	if len(r.DisabledEvents) > 0 {
+		fmt.Fprintf(stdout, "these events do not run, because they were disabled on the source as on any slave: %s\n"+
+			"Use ALTER EVENT to enable those that are enabled on the source's master\n", strings.Join(r.DisabledEvents, ", "))
+	}
+	if r.Unconfirmed || len(r.DisabledEvents) > 0 {
 		return exitPartly
 	}
 	return config.ExitOK

@@ -49,6 +49,9 @@ func (im *importer) checkFilters(ctx context.Context, progress *state) error {
 	if err != nil {
 		return err
 	}
+	if err := im.checkDatabaseOptions(s, progress); err != nil {
+		return err
+	}
 	filter := s.filter()
 	source, err := dial(ctx, "source", &im.config.Source)
 	if err != nil {
@@ -77,6 +80,31 @@ func (im *importer) checkFilters(ctx context.Context, progress *state) error {
 					"restart the target with replicate-wild-ignore-table=%[1]s.%%, and run the import again", db)
 			}
 		}
+	}
+	return nil
+}
+
+// checkDatabaseOptions refuses the target's options that act on a statement's default database. They would drop or
+// misdirect DDL for any database, including that of views and programs, which no comparison of tables finds.
+func (im *importer) checkDatabaseOptions(s slaveStatus, progress *state) error {
+	if _, ok := s["replicate_rewrite_db"]; !ok { // the personality 5.5 has this column only under the statement's later name
+		later, err := im.target.record("SHOW REPLICA STATUS")
+		if err != nil && !hasCode(err, codeSyntax) {
+			return err
+		}
+		s["replicate_rewrite_db"] = later["replicate_rewrite_db"]
+	}
+	for _, column := range []string{"replicate_rewrite_db", "replicate_do_db", "replicate_ignore_db"} {
+		if s[column] == "" {
+			continue
+		}
+		option := "the target's " + strings.ReplaceAll(column, "_", "-") + "=" + s[column]
+		refusal := option + " can lose changes without an error; remove it, or select databases with replicate-wild-do-table or replicate-wild-ignore-table"
+		if progress.phase != phaseFollowing {
+			return errors.New(refusal + ", and run the import again")
+		}
+		progress.doubt = option
+		return errors.Join(errors.New(refusal+", and copy again with --overwrite"), im.writeState(progress))
 	}
 	return nil
 }

@@ -25,7 +25,9 @@
 //     else is dropped or replaced without Config.Overwrite.
 //  4. Events do not run on the target while it follows the source.
 //  5. One import at a time changes the target: the one that holds its named lock (lock.go).
-//  6. If the source does not log full rows, all tables are compared before the switch-over (switchcheck.go).
+//  6. If a setting lets replication give the target different rows without an error, all tables are compared before the
+//     switch-over (switchcheck.go).
+//  7. A source that is a slave must be replicating, and have applied all that it has received, at the switch-over (chain.go).
 //
 // # Limits
 //
@@ -33,7 +35,8 @@
 // The definitions and accounts of the source are held in memory.
 //
 // The import refuses to follow if the source's binlog-do-db or binlog-ignore-db, or the target's replicate-* options,
-// exclude a copied table; if the target has unprotected tables of its own in a database that was left out; if the
+// exclude a copied table; if the target has replicate-do-db, replicate-ignore-db or replicate-rewrite-db;
+// if the target has unprotected tables of its own in a database that was left out; if the
 // source's master has the target's server-id; or if the source logs statements and the time zone, group_concat_max_len,
 // div_precision_increment or default_week_format differs. It checks the filters only at its start, and cannot see
 // masters further up a chain. A cluster stores MyISAM tables in InnoDB, where a rollback would undo what the source

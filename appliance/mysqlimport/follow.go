@@ -26,13 +26,18 @@ type slaveStatus record
 // slaveStatus returns the row of SHOW SLAVE STATUS, or nil if the server is not a slave.
 func (c *conn) slaveStatus() (slaveStatus, error) {
 	r, err := c.record(c.inOwnTerms("SHOW SLAVE STATUS"))
+	return toSlaveStatus(r), err
+}
+
+// toSlaveStatus gives a row the old column names. It returns nil if replication has been reset.
+func toSlaveStatus(r record) slaveStatus {
 	for name, value := range r {
 		r[oldColumnNames.Replace(name)] = value
 	}
 	if r["master_log_file"] == "" && r["auto_position"] != "1" && r["slave_io_running"] == "No" { // RESET SLAVE keeps the master's address in 5.5
-		return nil, err
+		return nil
 	}
-	return slaveStatus(r), err
+	return slaveStatus(r)
 }
 
 func (s slaveStatus) master() string { return net.JoinHostPort(s["master_host"], s["master_port"]) }
@@ -92,16 +97,7 @@ func (im *importer) checkReplication() error {
 				"or run SET GLOBAL binlog_format = 'ROW' on the source and let its clients reconnect", strings.Join(list, " "))
 		}
 	}
-	// If the account may not run SHOW SLAVE STATUS, assume that the source is not a slave, or that the operator is
-	// aware that it is a slave.
-	switch slave, err := im.source.slaveStatus(); {
-	case err != nil || slave == nil:
-	case v["log_slave_updates"] != "ON":
-		return errors.New("the source is a slave without log-slave-updates, so its binary log lacks its master's changes")
-	case slave["master_server_id"] != "0" && slave["master_server_id"] == im.target.variables["server_id"]:
-		return errors.New("the target has the server_id of the source's master, and would ignore that server's changes; give the target another server-id")
-	}
-	return nil
+	return im.checkChain()
 }
 
 // noteLeftOut warns that the source's binary log has changes of tables that the target lacks.
@@ -113,8 +109,11 @@ func (im *importer) noteLeftOut() {
 
 // follow makes the target a slave, reports its lag until ctx ends, and then switches over.
 func (im *importer) follow(ctx context.Context, s *state) error {
+	err := im.noteDoubt(s)
 	im.source.close() // the source may restart while the target follows it
-	im.noteInexactLogging(s)
+	if err != nil {
+		return err
+	}
 	if err := im.startSlave(context.WithoutCancel(ctx), s); err != nil {
 		return fmt.Errorf("the copy is complete, but the import cannot continue: %w", err)
 	}
@@ -206,14 +205,15 @@ func (im *importer) watch(ctx context.Context) error {
 	}
 }
 
-// awaitPosition waits until the slave has applied everything before a position.
+// awaitPosition waits until the slave has applied everything before a position. After a failover with GTIDs, the applier
+// may still be in the former master's log, whose positions can be beyond all that was received from the present one.
 func (c *conn) awaitPosition(ctx context.Context, at Position) (applied Position, err error) {
 	for {
 		status, err := c.slaveStatus()
 		if err != nil {
 			return applied, err
 		}
-		if applied = status.applied(); applied.compare(at) >= 0 {
+		if applied = status.applied(); applied.compare(at) >= 0 && applied.compare(status.received()) <= 0 {
 			return applied, nil
 		}
 		if err := status.failure(); err != nil {
@@ -240,8 +240,11 @@ func (im *importer) catchUp(ctx context.Context, source *server) (at Position, e
 	if at, err = source.masterPosition(); err != nil {
 		return at, err
 	}
+	if id := status["master_uuid"]; status["auto_position"] == "1" && id != "" && id != source.variables["server_uuid"] {
+		return at, errors.New("another server has taken the source's address, and the target has not connected to it yet; run the import again to continue")
+	}
 	if status.received().compare(at) > 0 {
-		return at, fmt.Errorf("the source's binary log ends at %s, before the target's position %s, so it was reset or turned off; "+
+		return at, fmt.Errorf("the source's binary log ends at %s, before the target's position %s, so it was reset or turned off, or belongs to another server; "+
 			"copy again with --overwrite", at, status.received())
 	}
 	_, err = im.target.awaitPosition(ctx, at)

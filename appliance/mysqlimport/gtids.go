@@ -37,6 +37,21 @@ func (im *importer) positionOptions(s *state) (string, error) {
 	return "MASTER_AUTO_POSITION = 1", err
 }
 
+// checkGTIDsApplied fails if the target follows by GTIDs and lacks one of the source's. Positions cannot prove that it has
+// all, because they may be those of a former master.
+func (im *importer) checkGTIDsApplied(source *server) error {
+	status, err := im.target.slaveStatus()
+	if err != nil || status["auto_position"] != "1" {
+		return err
+	}
+	missing, err := source.value("GTID_SUBTRACT(@@global.gtid_executed, " + quoteString(status["executed_gtid_set"]) + ")")
+	if err != nil || missing == "" {
+		return err
+	}
+	return fmt.Errorf("%s: it lacks the source's transactions %s. Run the import again; if they do not arrive, copy again with --overwrite",
+		noSwitchOver, strings.ReplaceAll(missing, "\n", ""))
+}
+
 // guardWayBack gives the target a purged GTID that the source lacks. The target then refuses the source as a replica
 // with SOURCE_AUTO_POSITION until the source has been told to skip the copy, whose replay would damage its databases.
 func (im *importer) guardWayBack() error {

@@ -71,8 +71,9 @@ type Result struct {
 	TargetPosition                        Position // of the target's own binary log at the switch-over, if the source can follow it
 	TargetGTIDs                           string   // the transactions that only the target had then, if both servers have GTIDs
 	SourceIs8                             bool
-	Switched                              bool // the target has stopped following the source
-	Unconfirmed                           bool // the source did not answer at the switch-over
+	Switched                              bool     // the target has stopped following the source
+	Unconfirmed                           bool     // the source did not answer at the switch-over
+	DisabledEvents                        []string // events that do not run, because they were SLAVESIDE_DISABLED on the source
 }
 
 type importer struct {
@@ -129,6 +130,9 @@ func (im *importer) prepare(ctx context.Context) (*state, error) {
 	if err := im.checkServers(); err != nil {
 		return nil, err
 	}
+	if err := im.checkPause(im.source); err != nil {
+		return nil, err
+	}
 	if err := im.lockTarget(ctx, firstLockWaitSeconds); err != nil {
 		return nil, err
 	}
@@ -153,10 +157,24 @@ func (im *importer) prepare(ctx context.Context) (*state, error) {
 	case earlier.phase != phaseCopying && im.config.Once:
 		return nil, errors.New("the target has a complete copy and follows the source; run without --once to switch over, or with --overwrite to copy again")
 	case earlier.phase != phaseCopying:
-		im.config.Note("the target has the copy that an earlier run made; continuing with that copy")
-		return earlier, nil
+		return earlier, im.resume(earlier)
 	}
 	return im.copyAll(ctx, earlier, slave != nil)
+}
+
+// resume adopts the copy of an earlier run, unless that run has left out something that this one is to import.
+func (im *importer) resume(s *state) error {
+	for _, name := range s.skipped {
+		if !slices.Contains(im.config.Skip, name) {
+			return fmt.Errorf("the copy on the target lacks %s; pass --skip %s to continue with that copy, or --overwrite to copy again", name, strings.Join(s.skipped, ","))
+		}
+	}
+	if err := im.checkChain(); err != nil {
+		return err
+	}
+	s.skipped = im.config.Skip
+	im.config.Note("the target has the copy that an earlier run made; continuing with that copy")
+	return nil
 }
 
 func (im *importer) sourceName() string {
@@ -248,7 +266,7 @@ func (im *importer) copyAll(ctx context.Context, earlier *state, isSlave bool) (
 		Accounts: len(job.accounts), Rows: im.progress.Rows.Load(), Position: s.position}
 	im.noteOpenAccounts(job.accounts)
 	if im.config.Once {
-		return s, cmp.Or(removeState(im.target.conn), im.guardWayBack())
+		return s, cmp.Or(removeState(im.target.conn), im.guardWayBack(), im.listDisabledEvents(im.source))
 	}
 	s.phase = phaseCopied
 	return s, im.writeState(s)
@@ -442,7 +460,7 @@ func (im *importer) clearTarget(job *copyJob, earlier *state, isSlave bool) (*st
 		}
 	}
 	s := &state{source: im.sourceName(), phase: phaseCopying, position: job.position, databases: job.schema.databaseNames(), accounts: added,
-		gtids: job.gtids, doubt: im.source.inexactLogging()}
+		gtids: job.gtids, sourceID: im.source.variables["server_id"], skipped: im.config.Skip, doubt: im.source.inexactLogging()}
 	if err := im.writeState(s); err != nil {
 		return nil, err
 	}

@@ -20,11 +20,13 @@ const (
 type state struct {
 	run       string // the import that wrote this state
 	source    string
+	sourceID  string // its server_id at the copy
 	phase     string
 	position  Position
 	gtids     string // the source's gtid_executed at that position
 	databases []string
 	accounts  []accountName
+	skipped   []string // Config.Skip
 
 	doubt string // a setting, current or earlier, that may have given the target different rows
 }
@@ -42,6 +44,10 @@ func readState(c *conn) (*state, error) {
 			s.run = value
 		case "source":
 			s.source = value
+		case "source id":
+			s.sourceID = value
+		case "skipped":
+			s.skipped = append(s.skipped, value)
 		case "phase":
 			s.phase = value
 		case "binlog file":
@@ -75,6 +81,7 @@ func (s *state) write(c *conn) error {
 	add := func(name, value string) { rows = append(rows, "("+quoteString(name)+", "+quoteString(value)+")") }
 	add("run", s.run)
 	add("source", s.source)
+	add("source id", s.sourceID)
 	add("phase", s.phase)
 	add("binlog file", s.position.File)
 	add("binlog offset", strconv.FormatUint(s.position.Offset, 10))
@@ -85,6 +92,9 @@ func (s *state) write(c *conn) error {
 	}
 	for _, name := range s.accounts {
 		add("account", name.String())
+	}
+	for _, name := range s.skipped {
+		add("skipped", name)
 	}
 	const table = stateDatabase + ".state"
 	return c.exec("CREATE DATABASE IF NOT EXISTS " + stateDatabase + "; CREATE TABLE IF NOT EXISTS " + table +

@@ -24,24 +24,56 @@ func (s *server) inexactLogging() string {
 	return ""
 }
 
-// noteInexactLogging records an inexact setting in the state, because the source may have another one at the switch-over.
-func (im *importer) noteInexactLogging(s *state) {
-	if s.doubt = cmp.Or(s.doubt, im.source.inexactLogging()); s.doubt == "" {
-		return
+// ignoredErrors returns the setting that lets this server, as a slave, pass over a change that it cannot apply, or "".
+func (s *server) ignoredErrors() string {
+	for _, term := range []string{"replica", "slave"} {
+		if codes := s.variables[term+"_skip_errors"]; codes != "" && codes != "OFF" {
+			return "the target's " + term + "_skip_errors=" + codes
+		}
+		if s.variables[term+"_exec_mode"] == "IDEMPOTENT" {
+			return "the target's " + term + "_exec_mode=IDEMPOTENT"
+		}
+	}
+	return ""
+}
+
+// findDoubt returns the first reason, recorded or current, for which the target may have different rows, or "".
+func (im *importer) findDoubt(s *state, source *server) (string, error) {
+	if doubt := cmp.Or(s.doubt, source.inexactLogging(), im.target.ignoredErrors()); doubt != "" {
+		return doubt, nil
+	}
+	switch id := source.variables["server_id"]; {
+	case s.sourceID == "": // releases up to 1.0.0-rc1 stored neither
+		return "a copy whose source and --skip options were not recorded", nil
+	case id != s.sourceID && (s.gtids == "" || !im.target.hasGTIDs()): // a position means nothing in another server's log
+		return "a source whose server_id has changed from " + s.sourceID + " to " + id, nil
+	}
+	master, err := source.record(source.inOwnTerms("SHOW MASTER STATUS"))
+	if master["binlog_do_db"]+master["binlog_ignore_db"] != "" { // they filter DDL by the session's default database
+		return "the source's binlog-do-db or binlog-ignore-db", nil
+	}
+	return "", err
+}
+
+// noteDoubt records a doubt in the state, because the servers may have other settings at the switch-over.
+func (im *importer) noteDoubt(s *state) (err error) {
+	if s.doubt, err = im.findDoubt(s, im.source); s.doubt == "" {
+		return err
 	}
 	consequence := "the switch-over will therefore compare all tables first, while the writers are stopped"
 	if im.config.NoVerify {
 		consequence = "because of --no-verify, the switch-over will not check that"
 	}
 	im.config.Note("with " + s.doubt + ", replication can give the target different rows; " + consequence)
+	return nil
 }
 
 // compareBeforeSwitch fails if replication has given the target different rows. The target must have caught up, and
 // the source must be idle.
 func (im *importer) compareBeforeSwitch(ctx context.Context, s *state, source *server) error {
-	setting := cmp.Or(s.doubt, source.inexactLogging())
+	setting, err := im.findDoubt(s, source)
 	if setting == "" || im.config.NoVerify {
-		return nil
+		return err
 	}
 	if err := im.confirmLock(); err != nil {
 		return err
@@ -57,12 +89,12 @@ func (im *importer) compareBeforeSwitch(ctx context.Context, s *state, source *s
 		defer cancel()
 	}
 	v := &verifier{importer: im}
-	err := v.compareIdle(ctx, source)
+	err = v.compareIdle(ctx, source)
 	im.progress.begin(Switching, 0)
 	switch differences := slices.Sorted(slices.Values(v.comparison.Differences)); {
 	case len(differences) > 0:
 		return fmt.Errorf("%s: replication has run with %s, and these tables differ:\n  %s\n"+
-			"Copy again with --overwrite, using full row logging and no filters for these tables. Or accept the differences with --no-verify",
+			"Copy again with --overwrite, using full row logging, and no filters or ignored errors for these tables. Or accept the differences with --no-verify",
 			noSwitchOver, setting, strings.Join(differences, "\n  "))
 	case err != nil && ctx.Err() != nil:
 		return fmt.Errorf("%s: comparing the tables blocked the writers for %s and did not finish; "+

@@ -25,6 +25,9 @@ func (im *importer) switchOver(ctx context.Context, s *state) error {
 	}
 	defer source.close()
 	source.forTarget8 = im.target.is8
+	if err := cmp.Or(im.checkPause(source), im.listDisabledEvents(source)); err != nil {
+		return fmt.Errorf("%s: %w", noSwitchOver, err)
+	}
 	at, err := im.catchUp(ctx, source)
 	if err != nil {
 		return err
@@ -35,6 +38,9 @@ func (im *importer) switchOver(ctx context.Context, s *state) error {
 		err = im.settleIdle(ctx, s, source, at)
 	}
 	if err != nil {
+		return err
+	}
+	if err := im.checkGTIDsApplied(source); err != nil {
 		return err
 	}
 	if err := im.endReplication(at, source); err != nil || im.config.Pause == 0 {
@@ -70,8 +76,11 @@ func (im *importer) settleIdle(ctx context.Context, s *state, source *server, at
 	return cmp.Or(source.checkIdleSince(at), differs) // a write during the comparison invalidates its result
 }
 
-// checkIdleSince fails if the server has logged anything after a position.
+// checkIdleSince fails if the server has logged anything after a position, or is idle only because it does not keep up with a master.
 func (s *server) checkIdleSince(at Position) error {
+	if err := s.checkCurrent(); err != nil {
+		return err
+	}
 	if now, err := s.masterPosition(); err != nil || now != at {
 		return cmp.Or(err, ErrSourceBusy)
 	}

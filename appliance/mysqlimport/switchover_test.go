@@ -1,6 +1,8 @@
 package mysqlimport
 
 import (
+	"context"
+	"errors"
 	"strings"
 	"testing"
 	"time"
@@ -59,15 +61,10 @@ func TestFilterAddedWhileFollowing(t *testing.T) {
 		at := p.source.Query("SHOW MASTER STATUS")[0]
 		p.target.Must("DO MASTER_POS_WAIT('%s', %s, 60)", at[0], at[1])
 	}
-	restart := func(options ...string) {
-		p.target.Stop()
-		p.target = mysqld.StartPanda(t, p.target.Dir, append(options, "--server-id=2")...)
-		p.config.Target.Address = p.target.Socket()
-	}
 	switchOver := p.start(p.config, Following)
 	p.source.Must("CREATE DATABASE shop; CREATE TABLE shop.t (n INT)")
 	catchUp()
-	restart("--replicate-wild-ignore-table=shop.t%")
+	p.restartTarget("--replicate-wild-ignore-table=shop.t%")
 	p.source.Must("INSERT INTO shop.t VALUES (1)")
 	if r, _ := switchOver(); r.Switched {
 		t.Fatal("the import switched over without its connection")
@@ -76,6 +73,76 @@ func TestFilterAddedWhileFollowing(t *testing.T) {
 		t.Fatalf("got %v", err)
 	}
 	catchUp()
-	restart()
+	p.restartTarget()
 	p.wantNoSwitch(p.start(p.config, Following), "the target's filter", "1 rows on the source, 0 on the target")
+}
+
+func TestOtherServerWithoutGTIDs(t *testing.T) {
+	testenv.LongOnly(t)
+	p := rowPair(t)
+	p.source.Must("CREATE DATABASE shop; CREATE TABLE shop.t (n INT)")
+	switchOver := p.start(p.config, Following)
+	p.source.Must("SET GLOBAL server_id = 9; SET sql_log_bin = 0; INSERT shop.t VALUES (1)") // as if a slave had taken the source's place
+	p.wantNoSwitch(switchOver, "server_id has changed from 1 to 9", "1 rows on the source, 0 on the target")
+}
+
+// The promoted replica's log has a name that sorts before that of the former master, in which the target is still busy.
+func TestFailoverWhileTheTargetLags(t *testing.T) {
+	testenv.LongOnly(t)
+	gtids := []string{"--gtid-mode=ON", "--enforce-gtid-consistency=ON"}
+	options := append(masterOptions(t), gtids...)
+	p := pairWith(t, mysqld.StartMySQL84(t, t.TempDir(), options...))
+	p.retarget(append(gtids, "--log-bin=bin", "--replicate-wild-ignore-table=other.%")...)
+	promoted := mysqld.StartMySQL84(t, t.TempDir(), append(gtids, "--log-bin=a", "--server-id=3")...)
+	promoted.Must("CHANGE REPLICATION SOURCE TO SOURCE_HOST='127.0.0.1', SOURCE_PORT=%s, SOURCE_USER='mover', SOURCE_AUTO_POSITION=1", p.source.Query("SELECT @@port")[0][0])
+	p.source.Must("CREATE USER mover; GRANT ALL ON *.* TO mover; CREATE DATABASE shop; CREATE TABLE shop.t (n INT)")
+	p.config.Source = Endpoint{Network: "tcp", Address: "127.0.0.1:" + string(p.source.Query("SELECT @@port")[0][0]), User: "mover"}
+	switchOver := p.start(p.config, Following)
+	awaitSource := func(s *mysqld.Server) {
+		s.Must("DO WAIT_FOR_EXECUTED_GTID_SET('%s', 60)", p.source.Query("SELECT @@gtid_executed")[0][0])
+	}
+	p.source.Must("CREATE DATABASE other; CREATE TABLE other.t (n INT); INSERT other.t VALUES (1)") // filtered, but not missing
+	awaitSource(p.target)
+	p.target.Must("LOCK TABLES shop.t READ")
+	p.source.Must("INSERT shop.t VALUES (1); INSERT shop.t VALUES (2)")
+	promoted.Must("START REPLICA")
+	awaitSource(promoted)
+	replica, err := connect(t.Context(), "source", &Endpoint{Network: "unix", Address: promoted.Socket(), User: "root"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer replica.close()
+	testenv.Await(t, "an idle replica to count as current", func() bool { return replica.checkCurrent() == nil })
+	promoted.Must("STOP REPLICA; RESET REPLICA ALL")
+	promoted.Stop()
+	p.source.Stop()
+	p.source = mysqld.StartMySQL84(t, promoted.Dir, append(options, "--log-bin=a", "--server-id=3")...)
+	p.source.Must("INSERT shop.t VALUES (3)")
+
+	source, err := connect(t.Context(), "source", &p.config.Source)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer source.close()
+	target, err := connect(t.Context(), "target", &p.config.Target)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer target.close()
+	at, _ := source.masterPosition()
+	testenv.Await(t, "the new master's changes", func() bool { status, _ := target.slaveStatus(); return status.received() == at })
+	im := &importer{target: target}
+	canceled, cancel := context.WithCancel(t.Context())
+	cancel()
+	if _, err := im.catchUp(canceled, source); !errors.Is(err, context.Canceled) {
+		t.Errorf("the import does not wait for the target: %v", err)
+	}
+	if err := im.checkGTIDsApplied(source); err == nil || !strings.Contains(err.Error(), "lacks the source's transactions") {
+		t.Errorf("got %v", err)
+	}
+	p.target.Must("UNLOCK TABLES")
+	if r, err := switchOver(); err != nil || !r.Switched {
+		t.Fatalf("got %+v, %v", r, err)
+	}
+	p.wantOnTarget("SELECT n FROM shop.t", "[[1] [2] [3]]")
 }
