@@ -32,6 +32,8 @@ var (
 	ErrSameServer = errors.New("the source and the target are the same server")
 	// ErrPauseOnReplica means that the source is a replica, which cannot pause its master's writes.
 	ErrPauseOnReplica = errors.New("the source is a replica, so --pause cannot stop the writes: import from its master, or leave --pause out and stop the clients first")
+	// ErrResharded means that keys have moved between the nodes of a Redis Cluster that is being imported.
+	ErrResharded = errors.New("slots of the source's cluster are moving or have moved, so the imports of its masters may lose keys: repeat all of them when the resharding has ended")
 	// ErrAppendOnlyFile means that a dump file is followed by commands.
 	ErrAppendOnlyFile = errors.New("it is an append-only file, not just a dump: start a server on this file, and import from that server")
 	// ErrAbandoned is a cancellation cause for Run's context. It ends the import without applying Config.Pause.

@@ -24,6 +24,7 @@ func (m *migration) listOldKeys(ctx context.Context) error {
 			return nil
 		})
 		if errors.Is(err, errRefused) {
+			m.hasUnlistedKeys = true
 			m.config.Note(fmt.Sprintf("the target does not list its keys (%v): if the source creates a key that already exists on the target, the two values are merged", err))
 		} else if err != nil {
 			return fmt.Errorf("%w: %w", ErrTarget, err)
@@ -35,16 +36,12 @@ func (m *migration) listOldKeys(ctx context.Context) error {
 // deleteOldKeys deletes the old keys that would be written by a command from the source. It fails if the command reads
 // an old key, because the command would then have a different result than on the source.
 func (m *migration) deleteOldKeys(name string, args [][]byte) error {
-	if len(m.oldKeys) == 0 {
-		return nil
+	if err := m.checkFlush(name); err != nil || len(m.oldKeys) == 0 {
+		return err
 	}
-	switch name {
-	case "FLUSHALL":
-		clear(m.oldKeys)
-	case "FLUSHDB":
-		delete(m.oldKeys, m.db)
-	case "SWAPDB":
+	if name == "SWAPDB" {
 		a, b := number(args, 1), number(args, 2)
+		m.hasSwappedOldKeys = m.hasSwappedOldKeys || a != b && len(m.oldKeys[a])+len(m.oldKeys[b]) > 0
 		m.oldKeys[a], m.oldKeys[b] = m.oldKeys[b], m.oldKeys[a]
 	}
 	row := commandTable.Find(args)
@@ -72,6 +69,14 @@ func (m *migration) deleteOldKeys(name string, args [][]byte) error {
 	return nil
 }
 
+// checkFlush fails if a command from the source is a flush that would erase old keys.
+func (m *migration) checkFlush(name string) error {
+	if name == "FLUSHALL" && (m.hasUnlistedKeys || m.oldKeys.len() > 0) || name == "FLUSHDB" && (m.hasUnlistedKeys || len(m.oldKeys[m.db]) > 0) {
+		return fmt.Errorf("%w: the source's %s would erase keys that only the target has, and was not applied", ErrTarget, name)
+	}
+	return nil
+}
+
 func (m *migration) deleteOldKey(db int, key []byte) error {
 	if _, ok := m.oldKeys[db][string(key)]; !ok {
 		return nil
@@ -92,5 +97,8 @@ func (m *migration) noteOldKeys() {
 	if n := m.oldKeys.len(); n > 0 && m.lastInfo["cluster_enabled"] != "1" {
 		m.config.Note(fmt.Sprintf("the target keeps %s that the source does not have. If they are left over from an earlier import of this source, "+
 			"the source has deleted them since that import", keyCount(int64(n))))
+	}
+	if m.hasSwappedOldKeys {
+		m.config.Note("WARNING: the source's SWAPDB has also moved the target's own keys to the other database")
 	}
 }

@@ -47,7 +47,7 @@ type Progress struct {
 	Refused      atomic.Int64
 	First        atomic.Pointer[string] // the target's first error
 	Evicted      atomic.Int64           // keys that the target has evicted meanwhile; set at the end
-	Missing      atomic.Int64           // keys that the target lacks, if evictions cannot be counted; set at the end
+	Missing      atomic.Int64           // keys that the target lacks, as far as that can be counted; set at the end
 	LeftOut      atomic.Int64           // keys that were skipped because their values have a module's type
 }
 
@@ -144,11 +144,14 @@ type migration struct {
 	checked  map[int]bool // databases that the target is known to have
 	// impliedDB is the database of the commands before the first SELECT. It is needed if the source is a replica, which
 	// forwards its master's commands from the middle of the stream.
-	impliedDB   int
-	ackRequests atomic.Int64 // how many REPLCONF GETACK have been applied
-	oldKeys     keySet       // keys that the target had before the import and that the source has not replaced
-	watch       *targetWatch // nil for a replica
-	claim       *link        // see claimSource; may be nil
+	impliedDB         int
+	ackRequests       atomic.Int64 // how many REPLCONF GETACK have been applied
+	oldKeys           keySet       // keys that the target had before the import and that the source has not replaced
+	hasUnlistedKeys   bool         // the target has refused to list its keys for oldKeys
+	hasSwappedOldKeys bool         // a SWAPDB has moved some of oldKeys
+	sourceSlots       *string      // nil unless the source of an import is a cluster node
+	watch             *targetWatch // nil for a replica
+	claim             *link        // see claimSource; may be nil
 	splitter
 	switchover
 	postponement
@@ -436,6 +439,11 @@ func (m *migration) apply(args [][]byte) error {
 	case "PING":
 		m.pingOffset.Store(m.source.applied.Load())
 		return m.ping()
+	case "RESTORE-ASKING": // sent by MIGRATE on a cluster node, to any server
+		if m.sourceSlots != nil {
+			return ErrResharded
+		}
+		name = "RESTORE"
 	case "FLUSHALL", "FLUSHDB", "SWAPDB":
 		if m.watch != nil {
 			m.watch.flushes++

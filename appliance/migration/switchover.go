@@ -54,7 +54,10 @@ func (m *migration) prepareImport(ctx context.Context) error {
 	case info.isReplica() && c.Pause > 0:
 		return ErrPauseOnReplica
 	case info["cluster_enabled"] == "1":
-		c.Note("the source is one node of a Redis Cluster: import each of the other masters too, with --overwrite")
+		if err := m.noteSlots(); err != nil {
+			return err
+		}
+		c.Note("the source is one node of a Redis Cluster: import each of the other masters too, with --overwrite. Move no slots until the last import has ended")
 	}
 	if !c.Overwrite {
 		return nil
@@ -199,6 +202,9 @@ func (m *migration) endImport(err error) error {
 	if err == nil {
 		err = m.watch.finish(m.progress, m.checked) // check while expiry is still postponed
 	}
+	if err == nil {
+		err = m.checkSlots()
+	}
 	restoreErr := m.endPostponing()
 	if err == nil {
 		err = m.checkSource()
@@ -235,7 +241,7 @@ func (m *migration) checkSource() error {
 		if err := m.cannotCount(); err != nil {
 			return err
 		}
-	case m.watch.keys >= 0:
+	default:
 		copied := m.watch.keys
 		if m.watch.mayMissEvictions() { // otherwise old keys could hide evicted ones in the count
 			copied -= int64(m.oldKeys.len())

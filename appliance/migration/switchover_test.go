@@ -141,6 +141,37 @@ func TestTargetWithOldKeys(t *testing.T) {
 	}
 }
 
+func TestKeysAreCountedDespiteInfo(t *testing.T) {
+	r := newRig(t)
+	run(r.sourceClient, "MSET a v b v c v")
+	var p Progress
+	if err := importAround(r.config(t), &p, func() { run(r.targetIs, "DEL a b") }); err != nil || p.Missing.Load() != 2 {
+		t.Errorf("%d are missing: %v", p.Missing.Load(), err)
+	}
+}
+
+func TestSourceDoesNotFlushOldKeys(t *testing.T) {
+	check := func(rule string, want error, commands ...string) (notes string) {
+		t.Helper()
+		target := redistest.Start(t)
+		run(target.Dial(), "SET own v", "ACL SETUSER default "+rule)
+		x := startScripted(t, target, func(c *Config) { c.Overwrite, c.Note = true, func(text string) { notes += text } })
+		x.send(commands...)
+		if err := x.end(); !errors.Is(err, want) {
+			t.Errorf("%q: %v", commands, err)
+		}
+		x.want("GET own", "v")
+		return notes
+	}
+	check("on", ErrTarget, "FLUSHDB")
+	check("on", ErrTarget, "SELECT 1", "MULTI", "FLUSHALL ASYNC", "EXEC")
+	check("-scan", ErrTarget, "FLUSHDB")
+	check("on", nil, "SELECT 1", "FLUSHDB")
+	if notes := check("on", nil, "SWAPDB 0 1", "FLUSHDB", "SWAPDB 0 1"); !strings.Contains(notes, "SWAPDB has also moved") {
+		t.Errorf("after SWAPDB: %q", notes)
+	}
+}
+
 func TestAppendOnlyFileIsRefused(t *testing.T) {
 	c := Config{File: filepath.Join(t.TempDir(), "appendonly.aof")}
 	const text = "REDIS0009\xfa\x0caof-preamble\xc0\x01\xff\x00\x00\x00\x00\x00\x00\x00\x00*1\r\n$8\r\nFLUSHALL\r\n"

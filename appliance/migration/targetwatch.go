@@ -15,14 +15,15 @@ type targetWatch struct {
 	before    []infoFields // nil for a server that refuses INFO
 	checkedAt time.Time
 	flushes   int64 // the source's flushes and swaps that the import has forwarded
-	keys      int64 // the target's key count at the end, if INFO does not cover all keys; otherwise -1
+	keys      int64 // the target's key count at the end
+	isCovered bool  // the servers' INFO covers all keys; set at the end
 
 	nodesBefore  map[string]int64 // see evictionsByNode
 	hasEveryNode bool             // the same nodes have reported their evictions at the start and at the end
 }
 
 func watchTarget(t sink) *targetWatch {
-	w := &targetWatch{servers: t.servers(), keys: -1, checkedAt: time.Now()}
+	w := &targetWatch{servers: t.servers(), checkedAt: time.Now()}
 	for _, server := range w.servers {
 		info, _ := server.info() // if INFO fails, the keys are counted instead
 		w.before = append(w.before, info)
@@ -50,13 +51,12 @@ func (w *targetWatch) countOtherNodes(p *Progress) {
 
 // mayMissEvictions reports whether the target's eviction counters are incomplete, so that evictions can be detected only
 // by examining its keys. Call it after finish.
-func (w *targetWatch) mayMissEvictions() bool { return w.keys >= 0 && !w.hasEveryNode }
+func (w *targetWatch) mayMissEvictions() bool { return !w.isCovered && !w.hasEveryNode }
 
 // finish counts evictions, and returns an error if a server has lost its data. `databases` lists the databases that the
 // import has used.
 func (w *targetWatch) finish(p *Progress, databases map[int]bool) error {
-	var keys int64
-	isCovered := true
+	w.isCovered = true
 	for i, server := range w.servers {
 		before := w.before[i]
 		n, err := server.countKeys(databases)
@@ -71,12 +71,10 @@ func (w *targetWatch) finish(p *Progress, databases map[int]bool) error {
 			return err
 		}
 		p.Evicted.Add(max(0, after.number("evicted_keys")-before.number("evicted_keys")))
-		keys += n
-		isCovered = isCovered && after != nil && !server.mayHaveOtherOwners(after)
+		w.keys += n
+		w.isCovered = w.isCovered && after != nil && !server.mayHaveOtherOwners(after)
 	}
-	if w.countOtherNodes(p); !isCovered {
-		w.keys = keys
-	}
+	w.countOtherNodes(p)
 	return nil
 }
 
