@@ -69,8 +69,8 @@ defaults to mysql://root@127.0.0.1:3306. If panda cannot store something, the im
 it changes anything. Passwords are read from a prompt or a file. --verify compares the tables
 instead of copying them.
 
-Exit code: 0 done, 1 failed, 2 done but items were refused, evicted or lost, or --verify found
-differences, 64 wrong arguments, 130 interrupted.`
+Exit code: 0 done, 1 failed, 2 done but items were refused, evicted or lost, events remain
+disabled, or --verify found differences, 64 wrong arguments, 130 interrupted.`
 
 // newImport returns `panda import`.
 func newImport(code *int, stderr io.Writer) *cobra.Command {
@@ -234,6 +234,14 @@ func summarize(p *warmup.Progress, err error, took time.Duration, stdout, stderr
 				code = exitPartly
 			}
 		}
+	}
+	if n := p.Evicted(); n > 0 {
+		fmt.Fprintf(stdout, "%12d  evicted by the target meanwhile, for lack of memory\n", n)
+		code = exitPartly
+	}
+	if n := p.Unlisted(); n > 0 {
+		fmt.Fprintf(stdout, "%12d  not listed by the source, whose dumps keep omitting keys (an estimate); run the import again\n", n)
+		code = exitPartly
 	}
 	if text := p.Refusal(); text != "" {
 		fmt.Fprintf(stdout, "the first error about an item: %.200q\n", text)

@@ -16,7 +16,7 @@ import (
 )
 
 // serve listens on a Unix socket and returns its path. It answers each line with the entry in `replies` for the line's
-// first word. It skips the value of an ms command.
+// first word. It skips the value of an ms command. In a reply, $N stands for the number of earlier lines.
 func serve(t *testing.T, replies map[string]string) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "s")
@@ -39,7 +39,7 @@ func serve(t *testing.T, replies map[string]string) string {
 
 func answer(c net.Conn, replies map[string]string) {
 	defer c.Close()
-	for r := bufio.NewReader(c); ; {
+	for r, n := bufio.NewReader(c), 0; ; n++ {
 		line, err := r.ReadString('\n')
 		if err != nil {
 			return
@@ -54,18 +54,24 @@ func answer(c net.Conn, replies map[string]string) {
 		switch {
 		case words[0] == "version" && reply == "":
 			reply = "VERSION 1.6.45\r\n"
+		case words[0] == "stats" && reply == "":
+			reply = "END\r\n"
 		case words[0] == "mn":
 			reply = "MN\r\n"
 		}
-		io.WriteString(c, strings.ReplaceAll(reply, "$O", words[len(words)-1]))
+		io.WriteString(c, strings.NewReplacer("$O", words[len(words)-1], "$N", fmt.Sprint(n)).Replace(reply))
 	}
 }
 
 // source returns a mock cache with n items of one byte each.
 func source(t *testing.T, n int) string {
+	var dump strings.Builder
+	for i := range n {
+		fmt.Fprintf(&dump, "key=k%d exp=-1\n", i)
+	}
 	return serve(t, map[string]string{
 		"stats":       fmt.Sprintf("STAT curr_items %d\r\nEND\r\n", n),
-		"lru_crawler": strings.Repeat("key=k exp=-1\n", n) + "END\r\n",
+		"lru_crawler": dump.String() + "END\r\n",
 		"mg":          "VA 1 f0 t-1 kk $O\r\nx\r\n",
 	})
 }
@@ -91,6 +97,18 @@ func TestImport(t *testing.T) {
 	check("SERVER_ERROR object too large for cache\r\n", 2,
 		`^imported 0 items, .*\n +300  too large for the target\nthe first error about an item: "SERVER_ERROR object too large for cache"\n$`)
 	check("HTTP\r\n", 1, `panda: import failed: target \S+: unexpected reply to a meta command: "HTTP`)
+}
+
+func TestImportThatMissesItems(t *testing.T) {
+	check := func(from, to, want string) {
+		t.Helper()
+		if code, printed := runImport(t, "--from", from, "--to", to); code != exitPartly || !strings.Contains(printed, want) {
+			t.Errorf("exit code %d, and\n%s\nwant %s", code, printed, want)
+		}
+	}
+	check(source(t, 3), serve(t, map[string]string{"stats": "STAT evictions $N\r\nEND\r\n"}), "evicted by the target")
+	check(serve(t, map[string]string{"stats": "STAT curr_items 100\r\nEND\r\n", "lru_crawler": "key=k$N\nEND\r\n"}), serve(t, nil), "84  not listed by the source")
+	check(serve(t, map[string]string{"lru_crawler": "key=" + strings.Repeat("%20", 200) + "\nEND\r\n"}), serve(t, nil), "1  binary keys too long")
 }
 
 func TestImportFails(t *testing.T) {

@@ -144,23 +144,25 @@ func (p *peer) ask(text string) ([]byte, error) {
 	return p.line()
 }
 
-// items returns the peer's number of items, or 0 if it does not report one.
-func (p *peer) items() (n int64, err error) {
+// counters are some of a server's statistics. Those that it does not report are 0.
+type counters struct{ items, writes, evictions, flushes int64 }
+
+func (p *peer) counters() (c counters, err error) {
 	if err := p.send("stats\r\n"); err != nil {
-		return 0, err
+		return c, err
 	}
+	byName := map[string]*int64{"curr_items": &c.items, "total_items": &c.writes, "evictions": &c.evictions, "cmd_flush": &c.flushes}
 	for {
 		line, err := p.line()
 		if err != nil {
-			return 0, p.lost(err)
+			return c, p.lost(err)
 		}
 		words := strings.Fields(string(line))
-		if len(words) == 3 && words[0] == "STAT" {
-			if words[1] == "curr_items" {
-				n, _ = strconv.ParseInt(words[2], 10, 64)
-			}
-			continue
+		if len(words) < 2 || words[0] != "STAT" {
+			return c, nil // END, or an error: there may be no statistics
 		}
-		return max(n, 0), nil // END, or an error: there may be no statistics
+		if n := byName[words[1]]; n != nil {
+			*n, _ = strconv.ParseInt(words[len(words)-1], 10, 64)
+		}
 	}
 }

@@ -16,7 +16,7 @@
 //
 // # Concurrency
 //
-// Run starts all goroutines and waits for them. One reads the key dump. Each worker has three goroutines, which request
+// Run starts all goroutines and waits for them. One reads the key dumps. Each worker has three goroutines, which request
 // values, forward them and read the confirmations, so that the two servers can never wait on each other.
 //
 // # Invariants
@@ -25,8 +25,8 @@
 //     that lock blocks the lru_crawler commands and hash table growth, and everything queued behind them. Keys that the
 //     workers cannot take yet therefore go to a temporary file.
 //     The dump uses `all` rather than `hash`, which would hold a bucket lock while it waits.
-//  2. Memory use does not depend on the size of the source: values pass through fixed buffers and
-//     keys through the spool.
+//  2. Values pass through fixed buffers and keys through the spool. Only a 64-bit hash of each key stays in memory, to
+//     merge the dumps (listing.go).
 //  3. An item that the target already has is assumed to be newer, and is kept unless Overwrite is
 //     set.
 //  4. An item outlives its expiry by at most the time between reading and storing it. An item is skipped if it expires

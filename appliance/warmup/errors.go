@@ -22,5 +22,6 @@ var (
 	ErrUnauthenticated = errors.New("it requires a login (-Y): use --from-auth-file or --to-auth-file")
 	ErrMute            = errors.New("it does not answer the text protocol; a server with SASL (-S) does not speak it")
 
+	ErrFlushed = errors.New("a client has sent flush_all during the import, so copied items may be gone; run the import again")
 	ErrStalled = errors.New("the connection timed out")
 )

@@ -10,10 +10,12 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"math/rand/v2"
 	"net"
 	"os"
 	"os/exec"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -22,6 +24,7 @@ import (
 	"github.com/pandabeardb/panda/appliance/config"
 	"github.com/pandabeardb/panda/appliance/warmup"
 	"github.com/pandabeardb/panda/internal/ports"
+	"github.com/pandabeardb/panda/internal/testenv"
 )
 
 const patience = 20 * time.Second // for any wait; allows for a race build on a busy machine
@@ -347,5 +350,39 @@ func TestUnreachableSource(t *testing.T) {
 	err := warmup.Run(t.Context(), warmup.Config{Source: nobody, Target: nobody, Connections: 1}, &p)
 	if !errors.Is(err, syscall.ECONNREFUSED) || !strings.Contains(err.Error(), "source") {
 		t.Errorf("%v, want an error that the source refuses", err)
+	}
+}
+
+// Reads move items between memcached's LRU lists, which makes its dumps omit some.
+func TestFromMemcachedThatIsBeingRead(t *testing.T) {
+	testenv.LongOnly(t)
+	const n = 60_000
+	from := memcached(t, "-m", "256")
+	source, value := dial(t, from), strings.Repeat("v", 1000)
+	var requests strings.Builder
+	for i := range n {
+		fmt.Fprintf(&requests, "ms k%d %d q\r\n%s\r\n", i, len(value), value)
+	}
+	source.line(requests.String() + "mn\r\n")
+	source.SetDeadline(time.Time{})
+	ctx, stop := context.WithCancel(t.Context())
+	var reader sync.WaitGroup
+	defer reader.Wait()
+	defer stop()
+	go io.Copy(io.Discard, source.r) // ends with the connection
+	reader.Go(func() {
+		for tick := time.Tick(time.Millisecond); ctx.Err() == nil; <-tick {
+			for range 50 {
+				fmt.Fprintf(source, "mg k%d\r\n", rand.IntN(n))
+			}
+		}
+	})
+	for memory, fits := range map[string]bool{"-m 256": true, "-m 32": false} {
+		var p warmup.Progress
+		to := node(t, memory)
+		err := warmup.Run(t.Context(), warmup.Config{Source: from, Target: to, Connections: 2}, &p)
+		if got := dial(t, to).items(); err != nil || p.Done() != n || got+p.Evicted() != n || (got == n) != fits {
+			t.Errorf("%s: %d listed, %d arrived, %d evicted: %v", memory, p.Done(), got, p.Evicted(), err)
+		}
 	}
 }

@@ -48,20 +48,22 @@ func Skips() []Outcome {
 }
 
 // Failed reports whether an outcome needs the operator's attention.
-func (o Outcome) Failed() bool { return o >= Unreadable }
+func (o Outcome) Failed() bool { return o >= Unreachable }
 
 // Progress counts the work done so far. Any goroutine may read it at any time.
 type Progress struct {
 	expected atomic.Int64 // items in the source when the import began
-	listed   atomic.Int64 // lines of the dump
-	complete atomic.Bool  // the dump has been read to its end
+	listed   atomic.Int64 // distinct keys of the dumps
+	complete atomic.Bool  // the last dump has been read to its end
+	unlisted atomic.Int64
+	evicted  atomic.Int64
 	bytes    atomic.Int64 // of the values copied
 	counts   [outcomes]atomic.Int64
 	refusal  atomic.Pointer[string] // the first error that the source or the target returned for an item
 	spill    atomic.Pointer[error]  // why keys could not go to a file
 }
 
-// Expected returns the estimated number of items. It is exact once the dump is complete.
+// Expected returns the estimated number of items. It is exact once the last dump is complete.
 func (p *Progress) Expected() int64 {
 	if p.complete.Load() {
 		return p.listed.Load()
@@ -79,6 +81,13 @@ func (p *Progress) Done() (n int64) {
 
 // Count returns the number of keys with outcome o.
 func (p *Progress) Count(o Outcome) int64 { return p.counts[o].Load() }
+
+// Unlisted estimates how many of the source's items the import has missed, if the last dump still had keys that the
+// others had omitted. Otherwise it returns 0.
+func (p *Progress) Unlisted() int64 { return p.unlisted.Load() }
+
+// Evicted returns the number of items that the target has evicted during the import. It is set at the end.
+func (p *Progress) Evicted() int64 { return p.evicted.Load() }
 
 // Bytes returns the number of value bytes copied.
 func (p *Progress) Bytes() int64 { return p.bytes.Load() }

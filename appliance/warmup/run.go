@@ -3,22 +3,13 @@ package warmup
 import (
 	"context"
 	"fmt"
-	"io"
 	"net"
 	"sync"
-	"time"
 )
 
-const (
-	// batchMax is the number of requests that a worker sends at once. Values of 100 bytes then fit in one read, and
-	// little is in flight when the import is canceled.
-	batchMax = 128
-
-	// busyEvery and busyMax control the retries while the crawler is busy. After replying BUSY, memcached suspends its
-	// own crawls for a minute.
-	busyEvery = time.Second
-	busyMax   = 2 * time.Minute
-)
+// batchMax is the number of requests that a worker sends at once. Values of 100 bytes then fit in one read, and
+// little is in flight when the import is canceled.
+const batchMax = 128
 
 // Dial opens a connection.
 type Dial func(ctx context.Context, network, address string) (net.Conn, error)
@@ -43,6 +34,8 @@ type run struct {
 	mode     byte // the mode flag of the ms command
 	tasks    sync.WaitGroup
 	cancel   context.CancelCauseFunc
+
+	sourceBefore, targetBefore counters
 }
 
 // Run imports until it has finished, an error occurs, or ctx ends. It returns nil only if it finished.
@@ -66,7 +59,7 @@ func Run(ctx context.Context, c Config, p *Progress) error {
 	if err != nil {
 		return reason(ctx, err)
 	}
-	r.start(ctx, r.dump)
+	r.start(ctx, r.listKeys)
 	for _, w := range workers {
 		r.start(ctx, w.ask)
 		r.start(ctx, w.carry)
@@ -76,7 +69,23 @@ func Run(ctx context.Context, c Config, p *Progress) error {
 	if err := r.spool.failure(); err != nil {
 		p.spill.Store(&err)
 	}
-	return context.Cause(ctx)
+	if ctx.Err() != nil {
+		return context.Cause(ctx)
+	}
+	return reason(ctx, r.checkTarget(workers[0].target))
+}
+
+// checkTarget counts the target's evictions during the import, and fails if the target was flushed.
+func (r *run) checkTarget(target *peer) error {
+	after, err := target.counters()
+	if err != nil {
+		return err
+	}
+	r.progress.evicted.Store(max(0, after.evictions-r.targetBefore.evictions))
+	if after.flushes > r.targetBefore.flushes {
+		return fmt.Errorf("%s: %w", target.name, ErrFlushed)
+	}
+	return nil
 }
 
 // reason returns the cause of ctx's cancellation, if any, which is more informative than err.
@@ -110,8 +119,12 @@ func (r *run) connect(ctx context.Context) ([]*worker, error) {
 		}
 		workers[i] = newWorker(r, source, target)
 	}
-	n, err := workers[0].source.items()
-	r.progress.expected.Store(n)
+	var err error
+	if r.sourceBefore, err = workers[0].source.counters(); err != nil {
+		return nil, err
+	}
+	r.progress.expected.Store(r.sourceBefore.items)
+	r.targetBefore, err = workers[0].target.counters()
 	return workers, err
 }
 
@@ -121,106 +134,4 @@ func (r *run) open(ctx context.Context, side, address string) (*peer, error) {
 		return nil, err
 	}
 	return p, p.greet()
-}
-
-// dump lists the source's keys into the spool.
-func (r *run) dump(ctx context.Context) error {
-	p, err := connect(ctx, r.Dial, "source", r.Source)
-	if err != nil {
-		return err
-	}
-	defer p.Close()
-	p.limit = dumpLimit
-	for waited := time.Duration(0); ; waited += busyEvery {
-		again, err := r.list(p)
-		if again == nil || err != nil {
-			r.spool.close()
-			r.progress.complete.Store(err == nil)
-			return err
-		}
-		if waited == 0 {
-			r.Note(fmt.Sprintf("the source is busy (%v); trying again for up to %v", again, busyMax))
-		}
-		if waited >= busyMax {
-			return again
-		}
-		pause(ctx, busyEvery)
-		if ctx.Err() != nil {
-			return context.Cause(ctx)
-		}
-	}
-}
-
-// list requests one dump and spools it. If the result `again` is not nil, the caller should retry later for that
-// reason.
-func (r *run) list(p *peer) (again, err error) {
-	if err := p.send("lru_crawler metadump all\r\n"); err != nil {
-		return nil, err
-	}
-	var key []byte
-	for listed := false; ; listed = true {
-		e, err := p.entry()
-		if err != nil {
-			return nil, err
-		}
-		if e.Kind == Started {
-			if e, err = p.entry(); err != nil {
-				return nil, err
-			}
-		}
-		if e.Kind == Ended {
-			return nil, nil
-		}
-		if e.Kind == Other && !listed {
-			return refusal(e.Text)
-		}
-		r.progress.listed.Add(1)
-		if key, err = AppendKey(key[:0], e.Key); err != nil {
-			r.progress.refuse(Unreadable, e.Text)
-			continue
-		}
-		if !reachable(key) {
-			r.progress.add(Unreachable, 1)
-			continue
-		}
-		if !r.spool.put(key) {
-			return nil, nil
-		}
-	}
-}
-
-// entry returns the next line of a dump, which borrows from the reader.
-func (p *peer) entry() (Entry, error) {
-	line, err := p.line()
-	if err == io.EOF {
-		return Entry{}, fmt.Errorf("%s: %w", p.name, ErrDumpCut)
-	}
-	if err != nil {
-		return Entry{}, err
-	}
-	e, n, err := ParseEntry(line)
-	if err == nil && n == 0 {
-		err = ErrLine
-	}
-	if err != nil {
-		return Entry{}, fmt.Errorf("%s: %w: %.80q", p.name, err, line)
-	}
-	return e, nil
-}
-
-// refusal interprets an unexpected first line of a dump. memcached replies NOTSTARTED when it has nothing to crawl.
-func refusal(text []byte) (again, err error) {
-	switch string(text) {
-	case "BUSY currently processing crawler request":
-		return ErrBusy, nil
-	case "ERROR locked try again later":
-		return ErrLocked, nil
-	case "NOTSTARTED no items to crawl":
-		return nil, nil
-	case "ERROR metadump not allowed":
-		return nil, ErrNotAllowed
-	case "CLIENT_ERROR lru crawler disabled":
-		return nil, ErrDisabled
-	}
-	return nil, fmt.Errorf("%w: it replied %.80q", ErrRefused, text)
 }

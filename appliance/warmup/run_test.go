@@ -69,6 +69,8 @@ func (s *script) answer(line string, words []string) string {
 		return "MN\r\n"
 	case "version":
 		return "VERSION 1.6.45\r\n"
+	case "stats":
+		return "END\r\n"
 	}
 	return ""
 }
@@ -287,4 +289,42 @@ func TestRunStopsOnCancel(t *testing.T) {
 			t.Errorf("at 100 items a second, %d were imported in 10 seconds", n)
 		}
 	})
+}
+
+func TestDumpsAreMerged(t *testing.T) {
+	// Each dump is a string of one-letter keys. The last dump repeats, and so does the last count of writes.
+	check := func(dumps string, count int, writes []int, wantDumps int, wantStored, wantUnlisted int64) {
+		t.Helper()
+		source := items(0)
+		source.answers[metadump], source.answers["stats"] = nil, nil
+		for keys := range strings.FieldsSeq(dumps) {
+			source.answers[metadump] = append(source.answers[metadump], "key="+strings.Join(strings.Split(keys, ""), "\nkey=")+"\nEND\r\n")
+		}
+		for _, n := range writes {
+			source.answers["stats"] = append(source.answers["stats"], fmt.Sprintf("STAT curr_items %d\r\nSTAT total_items %d\r\nEND\r\n", count, n))
+		}
+		p, _, err := imports(t, source, &script{}, Config{})
+		if got := len(source.hear(metadump)); err != nil || got != wantDumps || p.Unlisted() != wantUnlisted {
+			t.Errorf("%s: %d dumps, %d unlisted: %v", dumps, got, p.Unlisted(), err)
+		}
+		counts(t, p, map[Outcome]int64{Stored: wantStored})
+	}
+	quiet := []int{50}
+	check("abcd", 4, quiet, 1, 4, 0)
+	check("abab bc abc cd", 4, quiet, 4, 4, 0)                             // repeated keys do not make up for omitted ones
+	check("abc", 4, quiet, 3, 3, 0)                                        // one item has expired
+	check("abc abc1 abc12 abc123", 9, []int{50, 51, 52, 53, 54}, 3, 5, 0)  // clients add keys
+	check("a b c d e f g h i j k l m n o p q", 20, quiet, dumpsMax, 16, 4) // every dump has a key that the others omit
+}
+
+func TestTargetThatLosesItems(t *testing.T) {
+	target := func(name string) *script {
+		return &script{answers: map[string][]string{"stats": {"STAT libevent 2 beta\r\nSTAT " + name + " 5\r\nEND\r\n", "STAT " + name + " 7\r\nEND\r\n"}}}
+	}
+	if p, _, err := imports(t, items(3), target("evictions"), Config{}); err != nil || p.Evicted() != 2 {
+		t.Errorf("%d evicted: %v", p.Evicted(), err)
+	}
+	if _, _, err := imports(t, items(3), target("cmd_flush"), Config{}); !errors.Is(err, ErrFlushed) {
+		t.Errorf("after flush_all: %v", err)
+	}
 }
