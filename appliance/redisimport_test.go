@@ -191,3 +191,35 @@ func TestImportNoticesLossOnAnotherNode(t *testing.T) {
 		wantReply(t, client, "+OK", "flushall")
 	}
 }
+
+func TestImportNoticesMemcacheFlush(t *testing.T) {
+	n, _ := startLogged(t, "")
+	original := redistest.Start(t, "--repl-diskless-sync-delay", "0")
+	original.Dial().Call("mset", "a", "v", "b", "v")
+	var p migration.Progress
+	ctx, stop := context.WithCancel(t.Context())
+	config, done := importThrough(t, original, n), make(chan error, 1)
+	go func() { done <- migration.Run(ctx, config, &p) }()
+	testenv.Await(t, "the dump", func() bool { return p.Following.Load() || len(done) > 0 })
+	exchange(t, dial(t, n.Addrs()[0]), "flush_all\r\nset x 0 0 1\r\nv\r\nset y 0 0 1\r\nv\r\n", "OK\r\nSTORED\r\nSTORED\r\n") // as many keys as before
+	stop()
+	if err := <-done; err != nil || p.Missing.Load() != 2 {
+		t.Errorf("%d keys are missing: %v", p.Missing.Load(), err)
+	}
+}
+
+// If many keys have an expiry time, panda counts the expired ones for a while. They are not missing from the copy.
+func TestImportFromPandaWithExpiredKeys(t *testing.T) {
+	testenv.LongOnly(t)
+	n, _ := startLogged(t, "")
+	wantReply(t, redisClient(t, n), "+OK", "eval", `for i = 1, 60000 do redis.call('set', i, 'v', 'px', i % 2 == 0 and 3600000 or i / 5 - i / 5 % 1 + 1) end
+		return redis.status_reply('OK')`, "0")
+	target := redistest.Start(t)
+	target.Dial() // waits for the server
+	config := migration.Config{Source: migration.Endpoint{Network: "tcp", Address: redisAddr(n).String()}, Once: true,
+		Target: migration.Endpoint{Network: "unix", Address: target.Socket()}, Spool: t.TempDir(), Note: func(text string) { t.Log(text) }}
+	var p migration.Progress
+	if err := migration.Run(t.Context(), config, &p); err != nil || p.Missing.Load() != 0 {
+		t.Errorf("%d keys are missing: %v", p.Missing.Load(), err)
+	}
+}

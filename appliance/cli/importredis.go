@@ -163,7 +163,7 @@ func (r *redisImport) summarize(p *migration.Progress, err error, took time.Dura
 		code = exitPartly
 	}
 	if n := p.Missing.Load(); n > 0 && code == config.ExitOK {
-		fmt.Fprintf(stdout, "%12d  fewer keys than on the source: evicted or lost, unless the target's clients have deleted them\n", n)
+		fmt.Fprintf(stdout, "%12d  or more of the source's keys are missing: evicted, flushed or lost, unless the target's clients have deleted them\n", n)
 		code = exitPartly
 	}
 	switch {

@@ -32,7 +32,8 @@
 //     when the source sends its DEL. To achieve this, the import postpones expiry times. Run restores them on every
 //     exit path, or returns ErrPostponed; RestoreExpiry restores them after a kill.
 //  4. If Run returns nil and Progress counts no losses, the target has all of the source's data. switchover.go has the
-//     necessary checks of the source, sourceslots.go those of a Redis Cluster's node, and targetwatch.go those of the target.
+//     necessary checks of the source, sourceslots.go those of a Redis Cluster's node, and
+//     targetwatch.go and sample.go those of the target.
 //
 // # Limits
 //

@@ -47,7 +47,7 @@ return {found, part[1]}`
 )
 
 func newMigration(c *Config, p *Progress) *migration {
-	m := &migration{config: c, progress: p, checked: map[int]bool{0: true}, impliedDB: noDB}
+	m := &migration{config: c, progress: p, checked: map[int]bool{0: true}, sample: sample{}, impliedDB: noDB}
 	m.beganMS, m.postponed, m.pruneAt = time.Now().UnixMilli(), keySet{}, pruneMin
 	return m
 }

@@ -111,6 +111,9 @@ func Run(ctx context.Context, c Config, p *Progress) error {
 // finishTarget waits for the target's replies, and adds any error from the target to err.
 func (m *migration) finishTarget(err error) error {
 	if err == nil {
+		err = m.lookUpSample()
+	}
+	if err == nil {
 		err = m.ping()
 	}
 	if finishErr := m.target.finish(); !errors.Is(err, ErrTarget) { // otherwise it is the same error
@@ -152,6 +155,7 @@ type migration struct {
 	sourceSlots       *string      // nil unless the source of an import is a cluster node
 	watch             *targetWatch // nil for a replica
 	claim             *link        // see claimSource; may be nil
+	sample            sample
 	splitter
 	switchover
 	postponement
@@ -249,6 +253,7 @@ func (m *migration) load(ctx context.Context, dump io.Reader) error {
 			return err
 		}
 		delete(m.oldKeys[m.db], name)
+		m.addToSample(name, r.ExpiresAtMS)
 		if keys++; m.config.KeysPerSecond > 0 {
 			if err := m.pace(ctx, began.Add(time.Duration(keys)*time.Second/time.Duration(m.config.KeysPerSecond))); err != nil {
 				return err
@@ -450,6 +455,7 @@ func (m *migration) apply(args [][]byte) error {
 		}
 	}
 	m.noteCommand(name)
+	m.sample.forget(name, args)
 	m.inTransaction = name == "MULTI" || m.inTransaction && name != "EXEC"
 	if err := m.trackDatabase(name, args); err != nil {
 		return err

@@ -246,7 +246,7 @@ func (m *migration) checkSource() error {
 		if m.watch.mayMissEvictions() { // otherwise old keys could hide evicted ones in the count
 			copied -= int64(m.oldKeys.len())
 		}
-		p.Missing.Store(max(0, info.keys()-p.LeftOut.Load()-copied))
+		p.Missing.Store(max(p.Missing.Load(), info.keys()-p.LeftOut.Load()-copied))
 	}
 	if c.Pause > 0 && left > 0 {
 		c.Note(fmt.Sprintf("the source takes writes again in %v", left.Round(100*time.Millisecond)))

@@ -143,9 +143,13 @@ func TestTargetWithOldKeys(t *testing.T) {
 
 func TestKeysAreCountedDespiteInfo(t *testing.T) {
 	r := newRig(t)
-	run(r.sourceClient, "MSET a v b v c v")
+	run(r.sourceClient, "MSET deleted v renamed v moved v", "SELECT 1", "MSET a v b v c v", "SELECT 0")
 	var p Progress
-	if err := importAround(r.config(t), &p, func() { run(r.targetIs, "DEL a b") }); err != nil || p.Missing.Load() != 2 {
+	err := importAround(r.config(t), &p, func() {
+		run(r.sourceClient, "DEL deleted", "RENAME renamed other", "MOVE moved 2") // these are not missing
+		run(r.targetIs, "SELECT 1", "DEL a b")
+	})
+	if err != nil || p.Missing.Load() != 2 {
 		t.Errorf("%d are missing: %v", p.Missing.Load(), err)
 	}
 }
