@@ -456,6 +456,7 @@ func (m *migration) apply(args [][]byte) error {
 	}
 	m.noteCommand(name)
 	m.sample.forget(name, args)
+	m.noteDestinations(name, args)
 	m.inTransaction = name == "MULTI" || m.inTransaction && name != "EXEC"
 	if err := m.trackDatabase(name, args); err != nil {
 		return err

@@ -146,11 +146,16 @@ func TestKeysAreCountedDespiteInfo(t *testing.T) {
 	run(r.sourceClient, "MSET deleted v renamed v moved v", "SELECT 1", "MSET a v b v c v", "SELECT 0")
 	var p Progress
 	err := importAround(r.config(t), &p, func() {
-		run(r.sourceClient, "DEL deleted", "RENAME renamed other", "MOVE moved 2") // these are not missing
+		run(r.sourceClient, "DEL deleted", "RENAME renamed other", "MOVE moved 2", "COPY other copy DB 3") // these are not missing
 		run(r.targetIs, "SELECT 1", "DEL a b")
 	})
 	if err != nil || p.Missing.Load() != 2 {
 		t.Errorf("%d are missing: %v", p.Missing.Load(), err)
+	}
+	run(r.targetIs, "FLUSHALL")
+	p = Progress{}
+	if err := importAround(r.config(t), &p, func() { run(r.sourceClient, "SWAPDB 0 4") }); err != nil || p.Missing.Load() != 0 {
+		t.Errorf("after SWAPDB, %d are missing: %v", p.Missing.Load(), err)
 	}
 }
 

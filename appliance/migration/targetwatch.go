@@ -78,6 +78,21 @@ func (w *targetWatch) finish(p *Progress, databases map[int]bool) error {
 	return nil
 }
 
+// noteDestinations includes in the final count the databases that a command fills without selecting them.
+func (m *migration) noteDestinations(name string, args [][]byte) {
+	note := func(i int) { m.checkDatabase(number(args, i)) } // the target refuses the command if it lacks the database
+	switch {
+	case m.watch == nil:
+	case name == "MOVE":
+		note(2)
+	case name == "COPY" && optionAt(args, 3, "DB") > 0:
+		note(optionAt(args, 3, "DB") + 1)
+	case name == "SWAPDB":
+		note(1)
+		note(2)
+	}
+}
+
 // checkSometimes returns an error if a server has lost its data. It asks at most once in watchEvery.
 func (w *targetWatch) checkSometimes() error {
 	if time.Since(w.checkedAt) < watchEvery {
