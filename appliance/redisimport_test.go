@@ -182,7 +182,8 @@ func TestImportNoticesLossOnAnotherNode(t *testing.T) {
 		done := make(chan error, 1)
 		go func() { done <- migration.Run(ctx, config, &p) }()
 		testenv.Await(t, "the dump", func() bool { return p.Following.Load() || len(done) > 0 })
-		runLines(original.Dial(), "", "flushall", "set "+keyOf(nodes[0], "k")+" v", "set "+lost+" v", "wait 1 9000")
+		runLines(original.Dial(), "", "flushall", "set "+keyOf(nodes[0], "k")+" v", "set "+lost+" "+key)
+		testenv.Await(t, "the last write", func() bool { return string(client.Value("get", lost).Text) == key })
 		client.Call("del", key)
 		stop()
 		if err := <-done; err != nil || p.Missing.Load() != int64(want) {
