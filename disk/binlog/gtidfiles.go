@@ -78,8 +78,8 @@ func (l *Log) PurgedGTIDs() gtid.Set {
 	if executed.IsEmpty() {
 		return executed
 	}
-	for _, f := range l.files.List() {
-		if previous, err := l.PreviousGTIDs(f.Name); err == nil {
+	for _, name := range l.files.Names() {
+		if previous, err := l.PreviousGTIDs(name); err == nil {
 			return executed.Subtract(logged.Subtract(previous))
 		}
 	}
@@ -103,11 +103,11 @@ func (l *Log) AddPurged(choose func() (gtid.Set, error)) error {
 // recoverGTIDs reads the logged IDs from the last file, which has only committed groups by now. IDs that damage hides
 // count as purged, because the store got them when the file was closed.
 func (l *Log) recoverGTIDs() error {
-	files := l.files.List()
+	files := l.files.Names()
 	if !l.IsNewer() || len(files) == 0 {
 		return nil
 	}
-	r, err := NewReader(l.files, files[len(files)-1].Name)
+	r, err := NewReader(l.files, files[len(files)-1])
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, logfiles.ErrBadMagic) {
 		return nil
 	} else if err != nil {
@@ -136,11 +136,11 @@ func (l *Log) recoverGTIDs() error {
 // lostGTIDs reports whether the file that was active at a crash is gone or unreadable. Only that file had its IDs.
 func (l *Log) lostGTIDs() bool {
 	active := l.History().continuedIn
-	return active != "" && l.options.Settings().AssignsGTIDs && !slices.ContainsFunc(l.files.List(), func(f logfiles.FileInfo) bool {
-		if (disk.LogPosition{File: f.Name}).Compare(disk.LogPosition{File: active}) < 0 {
+	return active != "" && l.options.Settings().AssignsGTIDs && !slices.ContainsFunc(l.files.Names(), func(name string) bool {
+		if (disk.LogPosition{File: name}).Compare(disk.LogPosition{File: active}) < 0 {
 			return false
 		}
-		_, err := l.PreviousGTIDs(f.Name)
+		_, err := l.PreviousGTIDs(name)
 		return err == nil
 	})
 }

@@ -101,7 +101,10 @@ func OpenLog(o LogOptions) (*Log, error) {
 	}
 	l := newLog(o, files)
 	err = o.Commits.Pause(func(store func(disk.LogPosition) error) error {
-		before := files.List()
+		last, err := files.Last()
+		if err != nil {
+			return err
+		}
 		crashed, incident, err := l.recover()
 		if err == nil {
 			err = l.recoverGTIDs()
@@ -122,7 +125,7 @@ func OpenLog(o LogOptions) (*Log, error) {
 			o.Warn("the binary log that was active at the crash is missing, and so are its GTIDs; slaves will stop and need a new copy")
 		}
 		if crashed.File != "" {
-			l.seal(crashed.File, before[len(before)-1].Modified)
+			l.seal(crashed.File, last.Modified)
 		}
 		if err = l.startFile(true, incident, store); err == nil && crashed.File != "" {
 			err = l.closeRecovered(crashed)

@@ -44,10 +44,10 @@ func parseOrigin(padding []byte) (o Origin) {
 // isAheadOf reports whether the log has changes after the position that the data directory has stored. If so, the
 // directory is an older copy. The position moves with each new file and each commit of InnoDB.
 func (l *Log) isAheadOf(stored disk.LogPosition) bool {
-	files := l.files.List()
-	at := slices.IndexFunc(files, func(f logfiles.FileInfo) bool { return f.Name == path.Base(stored.File) })
-	return at >= 0 && l.hasEvent(files[at].Name, stored.Offset, XIDEvent) ||
-		slices.ContainsFunc(files[at+1:], func(f logfiles.FileInfo) bool { return l.hasEvent(f.Name, logfiles.FirstOffset, QueryEvent) })
+	files := l.files.Names()
+	at := slices.Index(files, path.Base(stored.File))
+	return at >= 0 && l.hasEvent(files[at], stored.Offset, XIDEvent) ||
+		slices.ContainsFunc(files[at+1:], func(name string) bool { return l.hasEvent(name, logfiles.FirstOffset, QueryEvent) })
 }
 
 // reusesNameOf reports whether the next file reuses the name of a lost file: its number is not above that of the stored

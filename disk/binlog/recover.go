@@ -25,11 +25,10 @@ const lostCommitsMessage = "committed transactions are missing from the binary l
 // recover handles a last file that was not closed: it truncates the file to its committed groups, and returns the new
 // end. If the log and the tables disagree, `incident` is the message that must stop the slaves; otherwise it is empty.
 func (l *Log) recover() (crashed disk.LogPosition, incident string, err error) {
-	files := l.files.List()
-	if len(files) == 0 {
-		return crashed, "", nil
+	last, err := l.files.Last()
+	if last.Name == "" {
+		return crashed, "", err
 	}
-	last := files[len(files)-1]
 	r, err := NewReader(l.files, last.Name)
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, logfiles.ErrBadMagic) {
 		l.options.Warn(fmt.Sprintf("the last binary log in the index, %s, cannot be read: %v", last.Path, err))

@@ -106,8 +106,12 @@ func (s masterCommands) showMaster(q *ast.Show, parameters []values.Value, out O
 	case q.What == ast.ShowMasterStatus:
 		return true, s.showMasterStatus(out)
 	case q.What == ast.ShowMasterLogs:
+		files, err := shared.Log.Files().List()
+		if err != nil {
+			return true, err
+		}
 		var rows [][]values.Value
-		for _, f := range shared.Log.Files().List() {
+		for _, f := range files {
 			rows = append(rows, []values.Value{stringValue(f.Name), values.OfUint(uint64(f.Size))})
 		}
 		return true, s.session.sendRows(out, []Column{results.StringColumn("Log_name", 255), unsignedColumn("File_size", 20)}, rows...)

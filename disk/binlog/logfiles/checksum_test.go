@@ -47,7 +47,9 @@ func verifyFrom(t *testing.T, s *Set, start int64) error {
 func wantProtected(t *testing.T, s *Set, folder dio.FS) {
 	t.Helper()
 	must(t, verifyFrom(t, s, 0))
-	for at := range s.List()[0].Size {
+	files, err := s.List()
+	must(t, err)
+	for at := range files[0].Size {
 		flip(t, folder, firstFile, at, 4)
 		if !errors.Is(verifyFrom(t, s, 0), ErrChecksum) || !errors.Is(verifyFrom(t, s, at), ErrChecksum) {
 			t.Fatalf("damage at offset %d is not noticed", at)

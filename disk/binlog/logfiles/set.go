@@ -287,18 +287,47 @@ func (s *Set) locateIndexed(name string) (dio.FS, string, error) {
 	return s.Locate(paths[i])
 }
 
+// Paths returns the files as the index lists them, oldest first. The caller must not change the result.
+func (s *Set) Paths() []string { return s.index() }
+
+// Names returns the names of the files in the index, oldest first.
+func (s *Set) Names() (names []string) {
+	for _, p := range s.index() {
+		names = append(names, path.Base(p))
+	}
+	return names
+}
+
 // List describes the files, oldest first. The size of the active file is its published end.
-func (s *Set) List() []FileInfo {
+func (s *Set) List() ([]FileInfo, error) {
 	s.mu.Lock()
 	paths, end := s.paths, s.end
 	s.mu.Unlock()
+	return s.describe(paths, end)
+}
+
+// Last describes the newest file. The result is zero if there is none.
+func (s *Set) Last() (FileInfo, error) {
+	paths := s.index()
+	files, err := s.describe(paths[max(len(paths)-1, 0):], s.End())
+	if len(files) == 0 {
+		return FileInfo{}, err
+	}
+	return files[0], nil
+}
+
+func (s *Set) describe(paths []string, end disk.LogPosition) ([]FileInfo, error) {
 	listings := map[string][]fs.FileInfo{}
 	files := make([]FileInfo, len(paths))
 	for i, p := range paths {
 		present, known := listings[path.Dir(p)]
 		if !known {
-			if folder, _, err := s.Locate(p); err == nil {
-				present, _ = folder.List(".") // the files of an unreadable directory count as missing
+			folder, _, err := s.Locate(p)
+			if err == nil {
+				present, err = folder.List(".")
+			}
+			if err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, syscall.ENOTDIR) {
+				return nil, err
 			}
 			listings[path.Dir(p)] = present
 		}
@@ -311,7 +340,7 @@ func (s *Set) List() []FileInfo {
 		}
 		files[i] = f
 	}
-	return files
+	return files, nil
 }
 
 func compareName(f fs.FileInfo, name string) int { return strings.Compare(f.Name(), name) }
@@ -320,7 +349,10 @@ func compareName(f fs.FileInfo, name string) int { return strings.Compare(f.Name
 func (s *Set) Purge(keep func(FileInfo) bool) ([]FileInfo, error) {
 	s.indexMu.Lock()
 	defer s.indexMu.Unlock()
-	files := s.List()
+	files, err := s.List()
+	if err != nil {
+		return nil, err
+	}
 	n := 0
 	for n < len(files)-1 && !keep(files[n]) {
 		n++

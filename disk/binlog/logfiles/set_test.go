@@ -7,6 +7,7 @@ import (
 	"io"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/pandabeardb/panda/disk/dio"
@@ -46,11 +47,23 @@ func expectNext(t *testing.T, r *Reader, body string, want error) {
 	}
 }
 
-func names(s *Set) (all []string) {
-	for _, f := range s.List() {
-		all = append(all, f.Name)
+// A listing that fails must not make the files count as missing, which a purge by age would remove.
+func TestPurgeFailsWithItsListing(t *testing.T) {
+	folder := diotest.New()
+	s, err := Open(Options{Base: "./log", Index: "./log.index", Folder: func(string) (dio.FS, error) { return folder, nil }})
+	must(t, err)
+	for range 3 {
+		must(t, s.Create(nil))
 	}
-	return all
+	folder.Before(func(e diotest.Event) error {
+		if e.Call == "list" {
+			return syscall.EMFILE
+		}
+		return nil
+	})
+	if _, err = s.Purge(func(f FileInfo) bool { return !f.Missing }); !errors.Is(err, syscall.EMFILE) || len(s.Names()) != 3 {
+		t.Errorf("%v; left: %v", err, s.Names())
+	}
 }
 
 func TestReaderSeesOnlyWhatIsPublished(t *testing.T) {
@@ -111,8 +124,8 @@ func TestPurgeSparesFilesInUse(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, want := range [][]string{{"log.000002", "log.000003"}, {"log.000003"}} {
-		if _, err = s.Purge(func(FileInfo) bool { return false }); err != nil || !slices.Equal(names(s), want) {
-			t.Fatalf("%v, %v; want %v", names(s), err, want)
+		if _, err = s.Purge(func(FileInfo) bool { return false }); err != nil || !slices.Equal(s.Names(), want) {
+			t.Fatalf("%v, %v; want %v", s.Names(), err, want)
 		}
 		r.Close()
 	}
@@ -134,7 +147,7 @@ func TestPowerFailure(t *testing.T) {
 		for _, tear := range diotest.Tears(1) {
 			after := folder.Crash(tear)
 			reopened := newSet(t, after)
-			listed := names(reopened)
+			listed := reopened.Names()
 			for _, name := range listed {
 				r, err := reopened.NewReader(name, FirstOffset)
 				if err == nil {

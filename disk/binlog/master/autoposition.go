@@ -34,14 +34,14 @@ func (d *dump) firstFile() (string, error) {
 	if missing := d.log.PurgedGTIDs().Subtract(has); !missing.IsEmpty() {
 		return "", FatalError(fmt.Sprintf(errPurged, missing))
 	}
-	for _, f := range slices.Backward(d.log.Files().List()) {
-		previous, err := d.log.PreviousGTIDs(f.Name)
+	for _, name := range slices.Backward(d.log.Files().Names()) {
+		previous, err := d.log.PreviousGTIDs(name)
 		if err != nil {
 			return "", fatalError(err, errCannotOpen)
 		}
 		if has.Contains(previous) {
 			d.resumed, d.beforeGTIDs = has.Overlaps(executed.Subtract(previous)), previous.IsEmpty()
-			return f.Name, nil
+			return name, nil
 		}
 	}
 	return "", errNotInIndex // a purge has intervened

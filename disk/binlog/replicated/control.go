@@ -109,7 +109,7 @@ func (l *Log) rotateFiles(next *nextFile) error {
 // purgeFiles removes the files before the named one, stopping at any file that a slave is reading. The file that
 // contains the checkpoint's position must stay.
 func (l *Log) purgeFiles(to string) error {
-	if !slices.ContainsFunc(l.files.List(), func(f logfiles.FileInfo) bool { return f.Name == to }) {
+	if !slices.Contains(l.files.Names(), to) {
 		return nil
 	}
 	if err := l.checkpoint(); err != nil {
@@ -179,7 +179,10 @@ func (l *Log) Reset() error {
 // Purge implements binlog.Sequencer. The leader's files decide what all replicas remove.
 func (l *Log) Purge(keep func(logfiles.FileInfo) bool) (purged []logfiles.FileInfo, err error) {
 	err = l.proposeControl(func() (*control, error) {
-		files := l.files.List()
+		files, err := l.files.List()
+		if err != nil {
+			return nil, err
+		}
 		n := 0
 		for n < len(files)-1 && !keep(files[n]) && !l.files.IsRead(files[n].Name) {
 			n++

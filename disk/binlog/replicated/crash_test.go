@@ -180,7 +180,9 @@ func (r *replica) contents(t *testing.T) map[string]string {
 		check(t, err)
 		files[f.Name] = string(content)
 	}
-	for _, f := range r.files.List() { // the checksum ranges differ from replica to replica
+	logs, err := r.files.List()
+	check(t, err)
+	for _, f := range logs { // the checksum ranges differ from replica to replica
 		v, err := r.files.NewVerifier(f.Name)
 		check(t, err)
 		check(t, v.Verify(0, uint64(f.Size)))

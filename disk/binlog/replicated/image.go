@@ -53,7 +53,11 @@ func (l *Log) TakeImage(during func() error) (*Image, error) {
 
 func (l *Log) addBinaryLog(im *Image) error {
 	var index []byte
-	for _, info := range l.files.List() {
+	files, err := l.files.List()
+	if err != nil {
+		return err
+	}
+	for _, info := range files {
 		if info.Missing {
 			continue
 		}

@@ -93,7 +93,10 @@ func (s *server) verifyLog() error {
 	if s.BinaryLog().IsNewer() {
 		rotateBytes += crc32.Size
 	}
-	files := s.BinaryLog().Files().List()
+	files, err := s.BinaryLog().Files().List()
+	if err != nil {
+		return err
+	}
 	for i, f := range files {
 		v, err := s.BinaryLog().Files().NewVerifier(f.Name)
 		if err != nil {

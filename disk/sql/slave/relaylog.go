@@ -59,8 +59,12 @@ func (s *Slave) showRelayLog(base string) {
 }
 
 func (r *relayLog) measure() {
+	files, err := r.files.List()
+	if err != nil { // the previous total is the best estimate
+		return
+	}
 	var total int64
-	for _, f := range r.files.List() {
+	for _, f := range files {
 		total += f.Size
 	}
 	r.space.Store(total)
@@ -68,9 +72,9 @@ func (r *relayLog) measure() {
 
 // pathOf returns a file's path as recorded in the index.
 func (r *relayLog) pathOf(name string) string {
-	for _, f := range r.files.List() {
-		if f.Name == name {
-			return f.Path
+	for _, p := range r.files.Paths() {
+		if path.Base(p) == name {
+			return p
 		}
 	}
 	return r.dir + name
@@ -156,9 +160,9 @@ func (r *relayLog) reset() error {
 // purgeBefore removes the files that precede the named file. That file is the one being applied.
 func (r *relayLog) purgeBefore(name string) error {
 	if r.variables.Number("relay_log_space_limit") == 0 { // MySQL keeps the previous file too
-		files := r.files.List()
-		if i := slices.IndexFunc(files, func(f logfiles.FileInfo) bool { return f.Name == name }); i > 0 {
-			name = files[i-1].Name
+		files := r.files.Names()
+		if i := slices.Index(files, name); i > 0 {
+			name = files[i-1]
 		}
 	}
 	removed, err := r.files.Purge(func(f logfiles.FileInfo) bool { return f.Name == name })
