@@ -47,8 +47,8 @@ func (c *Config) DryRun() error {
 }
 
 func (c *Config) checkAccounts(dir *datadir.Dir) error {
-	if c.OpenToAll || dir.NeedsAccounts() {
-		return nil
+	if isNew, err := dir.NeedsAccounts(); err != nil || isNew || c.OpenToAll {
+		return err
 	}
 	tables, err := sql.Open(dir)
 	if err != nil {

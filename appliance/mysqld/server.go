@@ -185,7 +185,10 @@ func (m *Server) assemble(c *Config, others *virtual.Schema, log *slog.Logger, s
 
 // openAccounts loads the grant tables, and creates them only in a new directory.
 func openAccounts(dir *datadir.Dir, tables *sql.Server) error {
-	isNew := dir.NeedsAccounts()
+	isNew, err := dir.NeedsAccounts()
+	if err != nil {
+		return err
+	}
 	if err := tables.OpenAccounts(isNew); err != nil && dir.IsReplica() {
 		return fmt.Errorf("the mysql database cannot be read: %w", err)
 	} else if err != nil {

@@ -85,7 +85,10 @@ func (t *table) load(mayDefer bool) (damage, err error) {
 	if err != nil {
 		return nil, err
 	}
-	m := readMeta(t.engine.disk, t.definition.Path)
+	m, err := loadMeta(t.engine.disk, t.definition.Path)
+	if err != nil {
+		return nil, err
+	}
 	t.count, t.content = m.rows, prefix{}
 	if s := m.sums; s != nil && mayDefer && !s.IsReplacing && s.current(t.engine.boot).Size > eagerBytes && s.current(t.engine.boot).Size <= size {
 		t.content, t.isUnverified = s.current(t.engine.boot), true

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"hash/crc32"
+	"io/fs"
 
 	"github.com/pandabeardb/panda/disk/dio"
 )
@@ -27,12 +28,25 @@ type meta struct {
 	sums   *checksums // nil: the file was last written by another program, or is damaged
 }
 
-func readMeta(folder dio.FS, path string) (m meta) {
+// readMeta is loadMeta for a caller that needs only an estimate.
+func readMeta(folder dio.FS, path string) meta {
+	m, _ := loadMeta(folder, path)
+	return m
+}
+
+// loadMeta reads a .CSM file. The result is zero if the file is missing or damaged.
+func loadMeta(folder dio.FS, path string) (meta, error) {
 	f, err := folder.Open(path+metaEnd, dio.ReadOnly)
-	if err != nil {
-		return m
+	if errors.Is(err, fs.ErrNotExist) {
+		return meta{}, nil
+	} else if err != nil {
+		return meta{}, err
 	}
 	defer f.Close()
+	return parseMeta(f), nil
+}
+
+func parseMeta(f dio.File) (m meta) {
 	var sums checksums
 	data := make([]byte, metaBytes+binary.Size(sums))
 	n, _ := f.ReadAt(data, 0)
@@ -42,7 +56,7 @@ func readMeta(folder dio.FS, path string) (m meta) {
 	m.rows, m.closed = int64(binary.LittleEndian.Uint64(data[metaRows:])), data[metaUsed] == 0
 	m.rows = max(m.rows, 0) // it is only an estimate, and has no checksum
 	sum, isMarked := binary.LittleEndian.Uint32(data[metaSums+len(sumsMagic):]), string(data[metaSums:][:len(sumsMagic)]) == sumsMagic
-	if _, err = binary.Decode(data[metaBytes:n], binary.LittleEndian, &sums); err == nil && isMarked && sum == crc32.Checksum(data[metaBytes:], castagnoli) {
+	if _, err := binary.Decode(data[metaBytes:n], binary.LittleEndian, &sums); err == nil && isMarked && sum == crc32.Checksum(data[metaBytes:], castagnoli) {
 		m.sums = &sums
 	}
 	return m

@@ -49,6 +49,9 @@ func (d *Dir) ChangePartitions(now *disk.Table, details *disk.Details) error {
 	if err != nil {
 		return err
 	}
+	if len(added) == 0 {
+		d.usePartitionReserve()
+	}
 	lists := formatPartitionList(old) + "/" + formatPartitionList(list)
 	return d.runLoggedPartitionDDL(intentChangePartitions, now.Path, lists, func() error {
 		err := d.createEachPartition(now, added, details)
@@ -85,16 +88,21 @@ func (d *Dir) finishPartitionChange(table, lists string) error {
 }
 
 // TruncatePartitions empties some partitions of a closed table. After a crash, either all of them have been emptied, or
-// none has.
+// none has. The error may be a PartlyEmptiedError.
 func (d *Dir) TruncatePartitions(t *disk.Table, files []string) error {
-	if e, err := innodbOf(d); err == nil && t.RowEngine() == disk.InnoDB { // check first: once the intent is logged, the truncation cannot be refused
-		for _, file := range files {
-			if err = e.CheckTruncate(partitionTable(t, t.Path, &frm.Partition{File: file})); err != nil {
-				return err
-			}
-		}
+	if err := d.checkTruncate(t, partitionList(files, "")); err != nil { // once the intent is logged, the truncation cannot be refused
+		return err
 	}
-	return d.applyPartitionDDL(intentEmptyPartitions, t.Path, strings.Join(files, " "))
+	d.usePartitionReserve()
+	names, mayHaveBegun := strings.Join(files, " "), false
+	err := d.runLoggedPartitionDDL(intentEmptyPartitions, t.Path, names, func() error {
+		mayHaveBegun = true
+		return d.emptyPartitions(t.Path, names)
+	})
+	if err != nil && mayHaveBegun {
+		return PartlyEmptiedError{err}
+	}
+	return err
 }
 
 // emptyPartitions does the work of intentEmptyPartitions.

@@ -31,7 +31,11 @@ func (c *caseFoldingFS) Open(name string, mode dio.Mode) (dio.File, error) {
 		return f, err
 	}
 	folder, base := path.Split(path.Clean(name))
-	if other := c.namesOf(path.Clean(folder))[strings.ToLower(base)]; other != "" && other != base {
+	names, failed := c.namesOf(path.Clean(folder))
+	if failed != nil {
+		return nil, failed
+	}
+	if other := names[strings.ToLower(base)]; other != "" && other != base {
 		return c.FS.Open(folder+other, mode)
 	}
 	return f, err
@@ -39,14 +43,17 @@ func (c *caseFoldingFS) Open(name string, mode dio.Mode) (dio.File, error) {
 
 // namesOf lists a directory once and caches it, because there may be thousands of tables and most have no trigger
 // file.
-func (c *caseFoldingFS) namesOf(folder string) map[string]string {
+func (c *caseFoldingFS) namesOf(folder string) (map[string]string, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if names := c.names[folder]; names != nil {
-		return names
+		return names, nil
 	}
 	names := map[string]string{}
-	files, _ := c.FS.List(folder) // opening the file reports the error
+	files, err := c.FS.List(folder)
+	if ReadFailure(err) != nil {
+		return nil, err
+	}
 	for _, f := range files {
 		small := strings.ToLower(f.Name())
 		if _, twice := names[small]; twice {
@@ -59,5 +66,5 @@ func (c *caseFoldingFS) namesOf(folder string) map[string]string {
 		c.names = map[string]map[string]string{}
 	}
 	c.names[folder] = names
-	return names
+	return names, nil
 }

@@ -1,6 +1,7 @@
 package datadir
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -80,10 +81,10 @@ func (d *Dir) FileBytes(in func(tablePath string) bool) (total int64) {
 // CheckTable calls `damaged` with everything that is wrong with a table's files, and returns its number of rows.
 func (c *Checker) CheckTable(t *disk.Table, damaged func(error)) (rows int64) {
 	parts, err := c.dir.storedParts(t)
-	if err != nil {
+	if p := (probe{dir: c.dir}); err != nil {
 		damaged(err)
-	} else if len(t.Partitions) > 0 && !c.dir.exists(t.Path+".par") && t.Kind() == disk.PartitionEngine { // MySQL 5.7's native InnoDB partitions have no .par file
-		damaged(fmt.Errorf("%s.par: %w", t.Path, errNoPartitionList))
+	} else if len(t.Partitions) > 0 && !p.has(t.Path+".par") && t.Kind() == disk.PartitionEngine { // MySQL 5.7's native InnoDB partitions have no .par file
+		damaged(fmt.Errorf("%s.par: %w", t.Path, cmp.Or(p.err, errNoPartitionList)))
 	} else if len(t.Partitions) > 0 {
 		if err := c.dir.checkPartitionList(t.Path); err != nil {
 			damaged(err)
@@ -116,7 +117,7 @@ func (c *Checker) CheckTriggers(n Name, damaged func(error)) (missing []string) 
 	if err != nil {
 		damaged(err)
 	}
-	return c.dir.missingTriggerNames(n, triggers)
+	return (&probe{dir: c.dir}).missingTriggerNames(n, triggers)
 }
 
 // readRows checks a table whose engine has no indexes, by reading all its rows.

@@ -24,19 +24,20 @@ func IsDataLost(err error) bool {
 
 // InferTable returns a minimal definition for a table whose .frm file cannot be trusted. It infers the engine or the
 // partitions from the existing data. A table without data is treated as a MEMORY table, which has only a .frm file.
-func (d *Dir) InferTable(n Name) *disk.Table {
+func (d *Dir) InferTable(n Name) (*disk.Table, error) {
+	p := probe{dir: d}
 	t := &disk.Table{Schema: n.Schema, Name: n.Table, Path: n.Path, Engine: "MEMORY"}
 	for end, engine := range map[string]string{".MYI": "MyISAM", ".MYD": "MyISAM", ".ARZ": "ARCHIVE", ".CSV": "CSV", mergeExtension: "MRG_MYISAM"} {
-		if d.exists(n.Path + end) {
+		if p.has(n.Path + end) {
 			t.Engine = engine
 		}
 	}
 	if e, err := innodbOf(d); err == nil && e.Has(n.Path) {
 		t.Engine = "InnoDB"
-	} else if d.exists(n.Path + ".par") {
+	} else if p.has(n.Path + ".par") {
 		t.Partitions = []byte("PARTITION BY")
 	}
-	return t
+	return t, p.err
 }
 
 // CheckNotLost returns an error if a MyISAM table has rows but no .frm file.
@@ -51,10 +52,11 @@ func (d *Dir) CheckNotLost(schema, table string) error {
 	}
 	defer f.Close()
 	size, err := f.Size()
-	if size > 0 && !d.exists(at+".frm") {
+	p := probe{d, err}
+	if size > 0 && !p.has(at+".frm") && p.err == nil {
 		return fmt.Errorf("%s.frm is missing; put back its latest version, or remove %[1]s.MYD to give up the table's rows", at)
 	}
-	return err
+	return p.err
 }
 
 // MismatchError returns the client's error for a MyISAM block with a wrong checksum, and nil for any other error.

@@ -180,8 +180,13 @@ func open(folder dio.FS, path string, o Options) (*Dir, error) {
 	if err != nil {
 		return nil, err
 	}
-	if o.Write && !o.Replica && d.exists(ReplicaFile) {
+	p := probe{dir: d}
+	if o.Write && !o.Replica && p.has(ReplicaFile) {
 		return nil, ErrReplica
+	}
+	d.singleSchema = len(names) > 0 && !p.has("mysql/db.frm") // a full data directory has no tables at its top level
+	if p.err != nil {
+		return nil, p.err
 	}
 	if d.personality, err = parsePersonality(d.readFile(PersonalityFile)); err != nil {
 		return nil, err
@@ -192,7 +197,6 @@ func open(folder dio.FS, path string, o Options) (*Dir, error) {
 	} else if d.pool = buffer.New(o.PoolBytes); o.Write {
 		memlimit.PlanCache(int64(d.pool.Pages()) * buffer.PageSize)
 	}
-	d.singleSchema = len(names) > 0 && !d.exists("mysql/db.frm") // a full data directory has no tables at its top level
 	if o.Write && !d.singleSchema {
 		err = d.initialize()
 	}
@@ -202,10 +206,8 @@ func open(folder dio.FS, path string, o Options) (*Dir, error) {
 	if err == nil && path != "" {
 		err = d.lockAll()
 	}
-	if err == nil && o.Write && !d.hasLostRedoLog() {
-		if err = d.refuseStaleLogs(); err == nil {
-			err = d.prepareRenameRecovery()
-		}
+	if err == nil && o.Write {
+		err = d.prepareRecovery()
 	}
 	if err != nil {
 		d.unlock()
@@ -370,13 +372,13 @@ func (d *Dir) TablesOf(schema Name) (names []Name, err error) {
 }
 
 // isDirectory reports whether an entry is a directory or a symbolic link to one. The directories of large databases are
-// often links.
+// often links. A link that cannot be examined counts as a directory, so that listing it reports the error.
 func isDirectory(root string, f os.FileInfo) bool {
 	if f.IsDir() {
 		return true
 	}
 	info, err := os.Stat(filepath.Join(root, f.Name()))
-	return err == nil && info.IsDir()
+	return err == nil && info.IsDir() || f.Mode()&os.ModeSymlink != 0 && ReadFailure(err) != nil
 }
 
 // isForeignFile reports whether a name cannot come from a server: lost+found, or a dot file such as those that macOS
@@ -401,11 +403,15 @@ func (d *Dir) listFRMFiles(folder string) (names []string, err error) {
 // Find looks up a table by name. In read-only mode, case matters only if two names differ only in case. An empty schema
 // searches all databases.
 func (d *Dir) Find(schema, table string) (Name, error) {
-	if exact := PathOf(schema, table); d.o.Write && schema != "" && !d.singleSchema && d.exists(exact+".frm") && !d.isBeingCreated(exact) {
-		return Name{schema, table, exact}, nil // avoids listing what may be thousands of files
-	}
-	if d.o.Write && schema != "" && !d.singleSchema && !strings.HasPrefix(schema, "#") && !strings.HasPrefix(table, "#") {
-		return Name{}, fmt.Errorf("%s.%s: %w", schema, table, ErrNoTable) // only a name with the prefix #mysql50# can have a different file name
+	if exact := PathOf(schema, table); d.o.Write && schema != "" && !d.singleSchema { // avoids listing what may be thousands of files
+		switch exists, err := d.exists(exact + ".frm"); {
+		case err != nil:
+			return Name{}, err
+		case exists && !d.isBeingCreated(exact):
+			return Name{schema, table, exact}, nil
+		case !strings.HasPrefix(schema, "#") && !strings.HasPrefix(table, "#"): // only a name with the prefix #mysql50# can have a different file name
+			return Name{}, fmt.Errorf("%s.%s: %w", schema, table, ErrNoTable)
+		}
 	}
 	names, err := d.Tables(schema)
 	if errors.Is(err, ErrNoTables) {

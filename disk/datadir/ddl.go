@@ -33,8 +33,10 @@ func (d *Dir) Schemas() (schemas []Schema, err error) {
 
 // HasSchema reports whether a database exists, without listing all databases.
 func (d *Dir) HasSchema(name string) (bool, error) {
-	if folder := collation.FileName(name); collation.TableName(folder) == name && d.o.Write && d.exists(folder+"/"+schemaFile) {
-		return true, nil
+	if folder := collation.FileName(name); collation.TableName(folder) == name && d.o.Write {
+		if exists, _ := d.exists(folder + "/" + schemaFile); exists { // after an error, the listing decides
+			return true, nil
+		}
 	}
 	all, err := d.Schemas()
 	return slices.ContainsFunc(all, func(s Schema) bool { return s.Name == name }), err
@@ -164,8 +166,8 @@ func (d *Dir) Create(t *disk.Table, details *disk.Details) error {
 	if err != nil {
 		return err
 	}
-	if d.exists(t.Path + ".frm") {
-		return fmt.Errorf("%s: %w", t, ErrTableExists)
+	if err := d.checkUnused(t); err != nil {
+		return err
 	}
 	if len(t.Partitions) > 0 {
 		return d.createPartitions(t, details, definition)
@@ -198,9 +200,18 @@ func (d *Dir) Create(t *disk.Table, details *disk.Details) error {
 	return err
 }
 
+// checkUnused returns ErrTableExists if a table or a view has the path of t.
+func (d *Dir) checkUnused(t *disk.Table) error {
+	if exists, err := d.exists(t.Path + ".frm"); !exists {
+		return err
+	}
+	return fmt.Errorf("%s: %w", t, ErrTableExists)
+}
+
 // Drop removes a table, which must not be open.
 func (d *Dir) Drop(t *disk.Table) error {
 	if len(t.Partitions) > 0 {
+		d.usePartitionReserve()
 		return d.applyPartitionDDL(intentDropParts, t.Path, "")
 	}
 	engine, err := d.engineFor(t)
@@ -225,8 +236,8 @@ func (d *Dir) Rename(t, to *disk.Table) error {
 	if err := d.CheckRename(t, to.Schema, to.Name); err != nil {
 		return err
 	}
-	if d.exists(to.Path + ".frm") {
-		return fmt.Errorf("%s: %w", to, ErrTableExists)
+	if err := d.checkUnused(to); err != nil {
+		return err
 	}
 	if len(t.Partitions) > 0 {
 		return d.applyPartitionDDL(intentRenameParts, t.Path, to.Path)
@@ -288,7 +299,7 @@ func (d *Dir) Replace(old, by *disk.Table) error {
 		return d.exchangeTables(old, by)
 	}
 	err := d.renameInnoDB(by, old, true)
-	if err != nil && !d.isInPlace(by) {
+	if err != nil && !d.isInDictionary(by.Path) {
 		return d.leaveToRecovery(err)
 	}
 	return err
@@ -317,7 +328,7 @@ func (d *Dir) CanReference(t, parent *disk.Table, key *disk.ForeignKey) bool {
 	return innodb.CanReference(t, parent, key)
 }
 
-// Truncate empties a table, which must not be open.
+// Truncate empties a table, which must not be open. The error may be a PartlyEmptiedError.
 func (d *Dir) Truncate(t *disk.Table) error {
 	if len(t.Partitions) > 0 {
 		return d.truncatePartitions(t)

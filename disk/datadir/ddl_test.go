@@ -155,5 +155,5 @@ func checkDefinitions(m *diotest.FS) error {
 
 // isLeftover reports whether a file of an open directory belongs to an operation that should have ended.
 func isLeftover(name string) bool {
-	return strings.HasPrefix(name, "panda-") && name != InitializeFile && name != innodb.InUseFile && name != witnessFile
+	return strings.HasPrefix(name, "panda-") && name != InitializeFile && name != innodb.InUseFile && name != witnessFile && name != partitionReserveFile
 }

@@ -8,7 +8,6 @@ import (
 	"syscall"
 
 	"github.com/pandabeardb/panda/disk"
-	"github.com/pandabeardb/panda/disk/dio"
 	"github.com/pandabeardb/panda/disk/innodb"
 )
 
@@ -27,8 +26,8 @@ const (
 // recoverDDL completes or undoes an operation that an earlier release has left in ddlLogFile.
 func recoverDDL(d *Dir, e *innodb.Engine) error {
 	data, err := d.readFile(ddlLogFile)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil
+	if errors.Is(err, fs.ErrNotExist) || ioFailure(err) != nil {
+		return ioFailure(err)
 	}
 	words := strings.Split(string(data), "\n")
 	if err != nil || len(words) < 3 {
@@ -40,7 +39,8 @@ func recoverDDL(d *Dir, e *innodb.Engine) error {
 	}
 	switch {
 	case kind == intentCreate && e.Has(table):
-		if _, missing := d.readFile(table + ".frm"); missing != nil {
+		var isDefined bool
+		if isDefined, err = d.exists(table + ".frm"); err == nil && !isDefined {
 			err = e.Drop(&disk.Table{Path: table, Name: table})
 		}
 	case (kind == intentCreate || kind == intentDrop) && !e.Has(table):
@@ -50,9 +50,10 @@ func recoverDDL(d *Dir, e *innodb.Engine) error {
 		if kind == intentReplace {
 			from, to = other, table
 		}
-		if _, missing := d.readFile(from + ".frm"); missing == nil {
-			err = d.renameDurably(from+".frm", to+".frm")
-		}
+		err = d.renameIfExists(from+".frm", to+".frm")
+	}
+	if ioFailure(err) != nil { // the next start needs the log
+		return err
 	}
 	return errors.Join(err, d.disk.Remove(ddlLogFile), d.disk.SyncFolder("."))
 }
@@ -77,12 +78,10 @@ func (d *Dir) renameDurably(from, to string) error {
 	return err
 }
 
-// exists reports whether a file exists. A file that cannot be opened right now counts as existing, so that the caller
-// fails instead of replacing it.
-func (d *Dir) exists(name string) bool {
-	f, err := d.disk.Open(name, dio.ReadOnly)
-	if err == nil {
-		f.Close()
+// renameIfExists durably renames a file that may not exist.
+func (d *Dir) renameIfExists(from, to string) error {
+	if exists, err := d.exists(from); !exists {
+		return err
 	}
-	return err == nil || errors.Is(err, fs.ErrPermission) || errors.Is(err, syscall.EIO) || errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENFILE)
+	return d.renameDurably(from, to)
 }

@@ -83,6 +83,22 @@ func (d *descriptorCache) Open(name string, mode dio.Mode) (dio.File, error) {
 	return f, nil
 }
 
+func (d *descriptorCache) List(name string) ([]fs.FileInfo, error) {
+	for {
+		if files, err := d.FS.List(name); !isOutOfDescriptors(err) || !d.evictAny() {
+			return files, err
+		}
+	}
+}
+
+func (d *descriptorCache) SyncFolder(name string) error {
+	for {
+		if err := d.FS.SyncFolder(name); !isOutOfDescriptors(err) || !d.evictAny() {
+			return err
+		}
+	}
+}
+
 func isOutOfDescriptors(err error) bool {
 	return errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENFILE)
 }

@@ -9,6 +9,8 @@
 //   - initialize.go, ownerfs.go: a new directory, and the owner of new files
 //   - ddl.go, drop.go: creating, dropping, renaming and truncating tables
 //   - pending.go, ddllog.go, renamejournal.go, exchange.go, partition.go, alterpartitions.go: crash-safe DDL and its recovery
+//   - partitionreserve.go: the space that dropping partitions needs on a full disk
+//   - probe.go: telling a missing file from one that cannot be examined
 //   - witness.go: the marks that show whether another server has used the directory since a crash
 //   - transaction.go: one transaction across several engines
 //   - open.go, mergetable.go: opening tables; package partitioned joins the parts of partitioned and MERGE tables
@@ -37,4 +39,5 @@
 //
 //  1. A .frm file without a marker or a log belongs to a table whose data exists.
 //  2. Nothing in the directory is written, created or removed unless Options.Write is set.
+//  3. A failure to open, list or read is an error. It never counts as a missing or an existing file.
 package datadir

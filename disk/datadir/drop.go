@@ -64,25 +64,36 @@ func (d *Dir) dropFiles(t *disk.Table, removeData func(*disk.Table) error) error
 }
 
 // settleDrop undoes an interrupted DROP TABLE, or completes it if it has passed its commit point.
-func settleDrop(d *Dir, e *innodb.Engine, table string) (err error) {
+func settleDrop(d *Dir, e *innodb.Engine, table string) error {
 	dropped := table + droppedExtension
-	definition, _ := d.readFile(dropped)
-	switch t, damaged := frm.Parse(definition); {
-	case d.exists(table + ".frm"): // the name is in use again
-	case e.Has(table), damaged == nil && t.Kind() == disk.MyISAM && d.exists(table+".MYI"):
+	isReused, err := d.exists(table + ".frm")
+	switch {
+	case err != nil:
+		return err
+	case isReused:
+		return d.removeIfExists(dropped)
+	case e.Has(table):
 		return d.renameDurably(dropped, table+".frm")
-	case damaged == nil && t.Kind() == disk.MyISAM:
+	}
+	p := probe{dir: d}
+	t, damaged := frm.Parse(p.read(dropped))
+	isUndone := damaged != nil // its engine is unknown, so another DROP TABLE must finish the work
+	if !isUndone && filesOfEngines[t.Kind()] != nil {
+		t.Path = table
+		isUndone = t.Kind() == disk.MyISAM && p.has(table+".MYI") || p.isInPlace(t)
+	}
+	switch {
+	case p.err != nil:
+		return p.err
+	case isUndone:
+		return d.renameDurably(dropped, table+".frm")
+	case t.Kind() == disk.MyISAM:
 		err = d.myisam.DropUnsynced(&disk.Table{Path: table})
-	case damaged == nil && filesOfEngines[t.Kind()] != nil:
-		if t.Path = table; d.isInPlace(t) {
-			return d.renameDurably(dropped, table+".frm")
-		}
+	case filesOfEngines[t.Kind()] != nil:
 		engine, _ := d.engineFor(t) // the engine is known, and the directory is writable
 		err = engine.Drop(t)
-	case damaged == nil:
+	default:
 		err = d.removeUnsynced(table + ".ibd")
-	default: // its engine is unknown, so another DROP TABLE must finish the work
-		return d.renameDurably(dropped, table+".frm")
 	}
 	if err != nil {
 		return err

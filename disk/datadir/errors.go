@@ -28,6 +28,12 @@ var (
 	ErrUnsupportedEngine = errors.New("tables of this engine cannot be read")
 )
 
+// A PartlyEmptiedError is the error of a truncation that may have removed rows before it failed.
+type PartlyEmptiedError struct{ Err error }
+
+func (e PartlyEmptiedError) Error() string { return e.Err.Error() }
+func (e PartlyEmptiedError) Unwrap() error { return e.Err }
+
 // IsWrongChecksum reports whether err means that a page has a wrong checksum. IsDamage also covers pages that could not
 // be read.
 func IsWrongChecksum(err error) bool { return errors.Is(err, buffer.ErrDamaged) }

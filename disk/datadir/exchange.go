@@ -39,7 +39,8 @@ func (d *Dir) exchangeTables(old, by *disk.Table) error {
 	if err == nil {
 		err = d.Drop(old)
 	}
-	isUnchanged := err != nil && d.exists(old.Path+".frm") && d.isInPlace(old)
+	p := probe{dir: d}
+	isUnchanged := err != nil && p.has(old.Path+".frm") && p.isInPlace(old) && p.err == nil
 	if err == nil {
 		err = d.Rename(by, &disk.Table{Schema: old.Schema, Name: old.Name})
 	}
@@ -63,16 +64,16 @@ func (d *Dir) leaveToRecovery(cause error) error {
 }
 
 // isInPlace reports whether a table's data is at its path, so that no rename or drop has taken effect.
-func (d *Dir) isInPlace(t *disk.Table) bool {
+func (p *probe) isInPlace(t *disk.Table) bool {
 	switch files := filesOfEngines[t.Kind()]; {
 	case len(t.Partitions) > 0:
-		return d.exists(t.Path + ".par")
+		return p.has(t.Path + ".par")
 	case isInnoDB(t):
-		return d.isInDictionary(t.Path)
+		return p.dir.isInDictionary(t.Path)
 	case len(files) > 0:
-		return !slices.ContainsFunc(files, func(end string) bool { return !d.exists(t.Path + end) })
+		return !slices.ContainsFunc(files, func(end string) bool { return !p.has(t.Path + end) })
 	}
-	return d.exists(t.Path + ".frm")
+	return p.has(t.Path + ".frm")
 }
 
 // overwriteMyISAM replaces a closed MyISAM table with another one of the same database. Removing the old .frm file is the
@@ -119,17 +120,20 @@ func (d *Dir) keepOrder(table string) error {
 // recoverExchange completes an exchange that a crash interrupted.
 func (d *Dir) recoverExchange() error {
 	data, err := d.readFile(exchangeLogFile)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil
+	if errors.Is(err, fs.ErrNotExist) || ioFailure(err) != nil {
+		return ioFailure(err)
 	}
 	words := strings.Split(string(data), "\n")
 	if err != nil || len(words) < 4 {
 		return errors.Join(err, d.disk.Remove(exchangeLogFile))
 	}
 	old, by := tableFromPath(words[0], words[2]), tableFromPath(words[1], words[3])
-	ready := d.isInPlace(by)
+	p := probe{dir: d}
+	ready, isDropped := p.isInPlace(by), isInnoDB(old) && !p.isInPlace(old)
 	switch {
-	case ready && isInnoDB(old) && !d.isInPlace(old):
+	case p.err != nil:
+		return p.err
+	case ready && isDropped:
 		err = d.removeIfExists(old.Path + ".frm")
 	case ready:
 		err = d.Drop(old)
@@ -139,8 +143,8 @@ func (d *Dir) recoverExchange() error {
 		err = d.Rename(by, &disk.Table{Schema: old.Schema, Name: old.Name})
 	}
 	for _, end := range []string{".MYD", ".MYI", myisam.SumsSuffix, ".CSV", ".CSM", ".ARZ", mergeExtension, ".frm"} {
-		if err == nil && !whole && d.exists(by.Path+end) {
-			err = d.renameDurably(by.Path+end, old.Path+end)
+		if err == nil && !whole {
+			err = d.renameIfExists(by.Path+end, old.Path+end)
 		}
 	}
 	if err != nil {
@@ -181,14 +185,16 @@ func isAlterCopy(table string) bool { return alterCopyPattern.MatchString(path.B
 var tempFilePattern = regexp.MustCompile(`^(panda-.*|db\.opt|.*\.(frm|par|MRG|TRG|TRN|MYI))\` + tempSuffix + `$`)
 
 // removeLeftovers removes the temporary files and ALTER TABLE copies that a crash has left, and lets triggers follow their table.
+// It creates partitionReserveFile if it comes across a partitioned table.
 func (d *Dir) removeLeftovers() error {
 	folders, err := d.disk.List(".")
 	if err != nil {
 		return err
 	}
+	hasPartitions := false
 	for _, folder := range folders {
 		if !isDirectory(d.path, folder) {
-			if tempFilePattern.MatchString(folder.Name()) && folder.Name() != witnessFile {
+			if tempFilePattern.MatchString(folder.Name()) && folder.Name() != witnessFile && folder.Name() != partitionReserveFile {
 				err = errors.Join(err, d.removeIfExists(folder.Name()))
 			}
 			continue
@@ -202,7 +208,7 @@ func (d *Dir) removeLeftovers() error {
 		}
 		for _, f := range files {
 			at := folder.Name() + "/" + f.Name()
-			if copied := alterCopyPattern.FindStringSubmatch(f.Name()); copied != nil && err == nil && d.exists(at) {
+			if copied := alterCopyPattern.FindStringSubmatch(f.Name()); copied != nil && err == nil {
 				err = d.dropAlterCopy(folder.Name()+"/"+copied[1], at)
 			} else if table, ok := strings.CutSuffix(at, ".frm"+tempSuffix); ok {
 				err = errors.Join(err, d.undoCreate(table))
@@ -210,8 +216,13 @@ func (d *Dir) removeLeftovers() error {
 				err = errors.Join(err, d.settleTriggerMove(table))
 			} else if tempFilePattern.MatchString(f.Name()) {
 				err = errors.Join(err, d.removeIfExists(at))
+			} else if path.Ext(at) == ".par" {
+				hasPartitions = true
 			}
 		}
+	}
+	if err == nil && hasPartitions {
+		d.renewPartitionReserve()
 	}
 	return err
 }
@@ -219,7 +230,9 @@ func (d *Dir) removeLeftovers() error {
 // dropAlterCopy drops an intermediate table of ALTER TABLE. If that table was still being created, dropAlterCopy only
 // removes the given file.
 func (d *Dir) dropAlterCopy(at, file string) error {
-	if !d.exists(at + ".frm") {
+	if isDefined, err := d.exists(at + ".frm"); err != nil {
+		return err
+	} else if !isDefined {
 		return d.removeIfExists(file)
 	}
 	t, err := d.Definition(nameOfPath(at))

@@ -337,7 +337,7 @@ func TestUnreadableFoldersAreSkipped(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if d.exists(left) {
+	if exists, err := d.exists(left); exists || err != nil {
 		t.Errorf("%s stays", left)
 	}
 	if err = d.Close(); err != nil {

@@ -34,7 +34,10 @@ func (d *Dir) initialize() error {
 		return err
 	}
 	usedByServer := slices.ContainsFunc(files, func(f fs.FileInfo) bool { return usedFiles.MatchString(f.Name()) })
-	accounts, _ := d.disk.List("mysql")
+	accounts, err := d.disk.List("mysql")
+	if ReadFailure(err) != nil {
+		return err
+	}
 	isNew := !usedByServer && len(accounts) == 0
 	for _, s := range schemas {
 		tables, err := d.TablesOf(s)
@@ -63,7 +66,7 @@ func (d *Dir) initialize() error {
 func (d *Dir) checkNoInnoDB(tables []Name) error {
 	for _, n := range tables {
 		t, err := d.Definition(n)
-		if errors.Is(err, fs.ErrPermission) {
+		if ioFailure(err) != nil {
 			return err
 		}
 		if err == nil && t.Transactional() {
@@ -87,7 +90,7 @@ func (d *Dir) touch(name string) error {
 }
 
 // NeedsAccounts reports whether the directory has an InitializeFile.
-func (d *Dir) NeedsAccounts() bool { return d.exists(InitializeFile) }
+func (d *Dir) NeedsAccounts() (bool, error) { return d.exists(InitializeFile) }
 
 // SyncSystemTables makes the changes of the mysql database's MyISAM tables durable.
 func (d *Dir) SyncSystemTables() error { return d.myisam.SyncFolder("mysql/") }

@@ -55,7 +55,9 @@ func (d *Dir) readMergeList(t *disk.Table) (paths []string, u frm.Union, err err
 	}
 	hasChecksum, err := frm.CheckUnion(data)
 	if !hasChecksum && !frm.IsUnion(data) { // MySQL writes an empty file for UNION=(), but its .frm files have no checksum
-		if definition, _ := d.readFile(t.Path + ".frm"); frm.HasChecksum(definition) {
+		if definition, failed := d.readFile(t.Path + ".frm"); ioFailure(failed) != nil {
+			return nil, u, failed
+		} else if frm.HasChecksum(definition) {
 			err = frm.ErrNoUnion
 		}
 	}
@@ -93,6 +95,9 @@ func (d *Dir) openMergeTable(t *disk.Table) (disk.OpenTable, error) {
 	for i, at := range paths {
 		engines[i] = disk.MyISAM.String()
 		part, err := d.Definition(Name{Path: at})
+		if ReadFailure(err) != nil {
+			return nil, err
+		}
 		if err != nil || !sameRowLayout(t, part) || !hasIndexes(t, part) {
 			broken := errors.Join(fmt.Errorf("%s: %w: %s", t, ErrBadMergeTable, at), err)
 			return partitioned.NewUnusable(t, &u, broken), nil

@@ -1,6 +1,7 @@
 package datadir
 
 import (
+	"cmp"
 	"fmt"
 	"syscall"
 
@@ -32,8 +33,10 @@ func checkNameLength(table string, partitionFiles []string) error {
 
 // CheckNewName returns ErrNameTooLong if the files of an existing table could not take the given table name.
 func (d *Dir) CheckNewName(t *disk.Table, name string) error {
-	if d.exists(t.Path+".TRG") && len(collation.FileName(name))+len(tempSuffix) > baseNameMax {
-		return ErrNameTooLong // the trigger file is rewritten
+	if len(collation.FileName(name))+len(tempSuffix) > baseNameMax {
+		if hasTriggers, err := d.exists(t.Path + ".TRG"); err != nil || hasTriggers { // the trigger file is rewritten
+			return cmp.Or(err, ErrNameTooLong)
+		}
 	}
 	var files []string
 	if len(t.Partitions) > 0 {

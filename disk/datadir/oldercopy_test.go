@@ -105,7 +105,7 @@ func TestLeftoverPartitionsAreIgnored(t *testing.T) {
 	mustSucceed(t, err)
 	mustSucceed(t, os.WriteFile(root+"/s/t.par", frm.AppendPartitions(nil, partitionList([]string{"p0"}, "InnoDB")), 0o600))
 	mustSucceed(t, os.WriteFile(root+"/s/#sql-t.par", nil, 0o600))
-	if found := d.findUnlisted(); found != nil {
+	if found := (&probe{dir: d}).findUnlisted([]Name{{Path: "s/"}}); found != nil {
 		t.Errorf("after MySQL's crash in ALTER TABLE: %v", found)
 	}
 }

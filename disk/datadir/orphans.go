@@ -64,11 +64,12 @@ func (d *Dir) dictionary() map[string]bool {
 }
 
 // listParts returns the sorted paths of the tables and partitions that have a file or an entry in InnoDB's dictionary,
-// and the set of those with a .frm file. It skips a folder that cannot be read.
-func (d *Dir) listParts(schemas []Name, dictionary map[string]bool) (parts []string, defined map[string]bool) {
+// and the set of those with a .frm file. It skips a folder that the server may not read.
+func (p *probe) listParts(schemas []Name, dictionary map[string]bool) (parts []string, defined map[string]bool) {
 	folders, found, defined := map[string]bool{}, map[string]bool{}, map[string]bool{}
 	for _, s := range schemas {
-		files, err := d.disk.List(path.Clean(s.Path))
+		files, err := p.dir.disk.List(path.Clean(s.Path))
+		p.note(ReadFailure(err))
 		folders[s.Path] = err == nil
 		for _, f := range files {
 			end := path.Ext(f.Name())
@@ -88,9 +89,9 @@ func (d *Dir) listParts(schemas []Name, dictionary map[string]bool) (parts []str
 }
 
 // partsAt searches for the parts of one table. That takes as long as listing its database.
-func (d *Dir) partsAt(table string) []string {
+func (p *probe) partsAt(table string) []string {
 	folder, _ := path.Split(table)
-	parts, _ := d.listParts([]Name{{Path: folder}}, d.dictionary())
+	parts, _ := p.listParts([]Name{{Path: folder}}, p.dir.dictionary())
 	return slices.DeleteFunc(parts, func(part string) bool { return tableOfPart(part) != table })
 }
 
@@ -99,24 +100,26 @@ func (d *Dir) partsAt(table string) []string {
 func (d *Dir) Orphans(schema string) ([]Orphan, error) {
 	schemas, err := d.SchemaNames()
 	schemas = slices.DeleteFunc(schemas, func(s Name) bool { return schema != "" && s.Schema != schema })
-	return d.findOrphans(schemas, d.dictionary()), err
+	p := probe{d, err}
+	orphans := p.findOrphans(schemas, d.dictionary())
+	return orphans, p.err
 }
 
-func (d *Dir) findOrphans(schemas []Name, dictionary map[string]bool) (orphans []Orphan) {
-	parts, defined := d.listParts(schemas, dictionary)
+func (p *probe) findOrphans(schemas []Name, dictionary map[string]bool) (orphans []Orphan) {
+	parts, defined := p.listParts(schemas, dictionary)
 	data := map[string]string{} // by table
 	for _, part := range parts {
 		table, name := tableOfPart(part), path.Base(part)
 		if defined[table] || data[table] != "" || !partName.MatchString(name) || strings.HasPrefix(name, "FTS_") || // a fulltext index of a later MySQL version
-			alterCopyPattern.MatchString(name+".") || d.exists(table+".frm") { // the file's name may differ in letter case
+			alterCopyPattern.MatchString(name+".") || p.has(table+".frm") { // the file's name may differ in letter case
 			continue
 		}
-		d.seenOrphans.Store(table, true)
-		file := d.dataFileOf(part)
+		p.dir.seenOrphans.Store(table, true)
+		file := p.dataFileOf(part)
 		switch hasOwnFile, isKnown := dictionary[part]; {
 		case isKnown && !hasOwnFile:
 			file = systemTablespace
-		case file == part+".ibd" && !isKnown && !d.singleSchema, file == part+".MYD" && !d.exists(part+".MYI"):
+		case file == part+".ibd" && !isKnown && !p.dir.singleSchema, file == part+".MYD" && !p.has(part+".MYI"):
 			file = ""
 		}
 		data[table] = file
@@ -130,39 +133,43 @@ func (d *Dir) findOrphans(schemas []Name, dictionary map[string]bool) (orphans [
 }
 
 // dataFileOf returns the file with the data of a table or a partition, or "" if that file is missing or empty.
-func (d *Dir) dataFileOf(part string) string {
+func (p *probe) dataFileOf(part string) string {
 	for _, end := range []string{".ibd", ".MYD", ".CSV", ".ARZ", mergeExtension} {
-		if d.hasContent(part+end) && (end != ".CSV" || d.exists(part+".CSM")) && (end != ".ARZ" || !d.archive.IsEmpty(part, 0)) {
+		if p.hasContent(part+end) && (end != ".CSV" || p.has(part+".CSM")) && (end != ".ARZ" || !p.dir.archive.IsEmpty(part, 0)) {
 			return part + end
 		}
 	}
 	return ""
 }
 
-// hasContent reports whether a file has content. It also returns true for a file that cannot be read.
-func (d *Dir) hasContent(name string) bool {
-	f, err := d.disk.Open(name, dio.ReadOnly)
+// hasContent reports whether a file has content. It also returns true for a file that the server may not read.
+func (p *probe) hasContent(name string) bool {
+	f, err := p.dir.disk.Open(name, dio.ReadOnly)
 	if err != nil {
-		return !errors.Is(err, fs.ErrNotExist) && d.exists(name)
+		p.note(ReadFailure(err))
+		return errors.Is(err, fs.ErrPermission) && p.has(name)
 	}
 	defer f.Close()
 	size, err := f.Size()
-	return size > 0 || err != nil
+	p.note(err)
+	return size > 0
 }
 
 // IsOrphan reports whether anything is left of a table that has no .frm file. It lists the database only for a name that an
 // earlier search has found, so it may miss partitions that have also lost their .par file.
-func (d *Dir) IsOrphan(n Name) bool {
-	if d.exists(n.Path+".frm") || d.checkNoUnfinishedDDL(&disk.Table{Path: n.Path}) != nil { // the DDL log accounts for that table's remaining files
-		return false
+func (d *Dir) IsOrphan(n Name) (bool, error) {
+	p := probe{dir: d}
+	if p.has(n.Path+".frm") || d.checkNoUnfinishedDDL(&disk.Table{Path: n.Path}) != nil { // the DDL log accounts for that table's remaining files
+		return false, p.err
 	}
 	_, wasSeen := d.seenOrphans.Load(n.Path)
-	return d.isStored(n.Path) || wasSeen && len(d.partsAt(n.Path)) > 0
+	isLeft := p.isStored(n.Path) || wasSeen && len(p.partsAt(n.Path)) > 0
+	return isLeft && p.err == nil, p.err
 }
 
 // isStored reports whether a table or a partition has a file or an entry in the dictionary.
-func (d *Dir) isStored(part string) bool {
-	return d.isInDictionary(part) || slices.ContainsFunc(storageExtensions, func(end string) bool { return d.exists(part + end) })
+func (p *probe) isStored(part string) bool {
+	return p.dir.isInDictionary(part) || slices.ContainsFunc(storageExtensions, func(end string) bool { return p.has(part + end) })
 }
 
 func (d *Dir) isInDictionary(part string) bool {
@@ -173,39 +180,44 @@ func (d *Dir) isInDictionary(part string) bool {
 // CheckNoOrphan returns an Orphan if a name without a .frm file still has data, which Create or Rename would overwrite. t is
 // the table that is to get the name, or nil for a view. `details` is nil unless t is new.
 func (d *Dir) CheckNoOrphan(schema, table string, t *disk.Table, details *disk.Details) error {
-	n := Name{schema, table, PathOf(schema, table)}
+	n, p := Name{schema, table, PathOf(schema, table)}, probe{dir: d}
 	var partitions []frm.Partition
 	if details != nil {
 		partitions = partitionList(details.Partitions, "")
 	} else if t != nil && len(t.Partitions) > 0 {
-		partitions, _ = d.readPartitionList(t.Path) // Rename reports any error
+		var err error
+		partitions, err = d.readPartitionList(t.Path)
+		p.note(err) // Rename reports any damage
 	}
-	if slices.ContainsFunc(partitions, func(p frm.Partition) bool { return d.isStored(n.Path + partitionSeparator + p.File) }) {
+	if slices.ContainsFunc(partitions, func(part frm.Partition) bool { return p.isStored(n.Path + partitionSeparator + part.File) }) {
 		d.seenOrphans.Store(n.Path, true)
 	}
 	if err := d.checkNoData(n); err != nil {
 		return err
 	}
-	if t != nil && t.Kind() == disk.CSV && d.hasContent(n.Path+".CSV") {
+	if t != nil && t.Kind() == disk.CSV && p.hasContent(n.Path+".CSV") {
 		return fmt.Errorf("the table %s would overwrite the file %s.CSV; move that file away first", n, n.Path)
 	}
-	return nil
+	return p.err
 }
 
 // checkNoData returns an Orphan if a name has data and no .frm file.
 func (d *Dir) checkNoData(n Name) error {
-	if !d.IsOrphan(n) {
-		return nil
+	if isOrphan, err := d.IsOrphan(n); !isOrphan {
+		return err
 	}
-	for _, part := range d.partsAt(n.Path) {
-		if file := d.dataFileOf(part); file != "" {
+	p := probe{dir: d}
+	for _, part := range p.partsAt(n.Path) {
+		if file := p.dataFileOf(part); file != "" {
 			return Orphan{n, file}
 		} else if d.isInDictionary(part) {
 			return Orphan{n, systemTablespace}
 		}
 	}
-	d.seenOrphans.Delete(n.Path)
-	return nil
+	if p.err == nil {
+		d.seenOrphans.Delete(n.Path)
+	}
+	return p.err
 }
 
 // DropRemains removes whatever is stored under the name of a closed table that is damaged or an orphan. After a crash
@@ -214,12 +226,18 @@ func (d *Dir) DropRemains(n Name) error {
 	if err := d.checkWritable(); err != nil {
 		return err
 	}
-	for _, at := range d.partsAt(n.Path) {
+	t, err := d.Definition(n)
+	p := probe{d, ReadFailure(err)}
+	parts := p.partsAt(n.Path)
+	if p.err != nil {
+		return p.err
+	}
+	for _, at := range parts {
 		if err := d.dropPart(&disk.Table{Schema: n.Schema, Name: n.Table, Path: at}); err != nil {
 			return err
 		}
 	}
-	if t, err := d.Definition(n); err == nil && t.Kind() == disk.CSV { // its .CSM file may be missing
+	if err == nil && t.Kind() == disk.CSV { // its .CSM file may be missing
 		if err := d.csv.Drop(t); err != nil {
 			return err
 		}
@@ -229,11 +247,12 @@ func (d *Dir) DropRemains(n Name) error {
 }
 
 // dropPart drops a table or a partition in every engine.
-func (d *Dir) dropPart(t *disk.Table) (err error) {
-	if d.isInDictionary(t.Path) {
+func (d *Dir) dropPart(t *disk.Table) error {
+	isCSV, err := d.exists(t.Path + ".CSM")
+	if err == nil && d.isInDictionary(t.Path) {
 		err = d.dropInnoDB(t)
 	}
-	if err == nil && d.exists(t.Path+".CSM") {
+	if err == nil && isCSV {
 		err = d.csv.Drop(t)
 	}
 	if err != nil {
@@ -247,20 +266,25 @@ func (d *Dir) dropPart(t *disk.Table) (err error) {
 // operator.
 func (d *Dir) undoCreate(table string) error {
 	pending := table + ".frm" + tempSuffix
-	if d.exists(table + ".frm") {
+	p := probe{dir: d}
+	if p.has(table + ".frm") {
 		return d.removeIfExists(pending)
 	}
-	definition, _ := d.readFile(pending)
+	definition := p.read(pending)
 	t, damaged := frm.Parse(definition) // Create syncs the definition before it makes a file
 	kind := disk.OtherEngine
 	if damaged == nil && len(t.Partitions) == 0 {
 		t.Path, kind = table, t.Kind()
 	}
 	isEmpty := kind == disk.Merge || kind == disk.Archive && d.archive.IsEmpty(table, len(definition))
-	if !isEmpty && d.checkNoData(Name{Path: table}) != nil {
-		return nil
+	isOutfile := kind == disk.CSV && p.hasContent(table+".CSV")
+	if p.err != nil {
+		return p.err
 	}
-	if _, hasFiles := filesOfEngines[kind]; hasFiles && (kind != disk.CSV || !d.hasContent(table+".CSV")) {
+	if err := d.checkNoData(Name{Path: table}); !isEmpty && err != nil {
+		return ioFailure(err)
+	}
+	if _, hasFiles := filesOfEngines[kind]; hasFiles && !isOutfile {
 		engine, err := d.engineFor(t)
 		if err == nil {
 			err = engine.Drop(t)
@@ -278,16 +302,20 @@ func (d *Dir) Audit(warn func(string)) {
 	for _, text := range d.recovered {
 		warn(text)
 	}
-	schemas, _ := d.SchemaNames() // Open has listed them
-	for _, o := range d.findOrphans(schemas, d.dictionary()) {
-		if o.Data != "" {
+	schemas, err := d.SchemaNames()
+	p := probe{d, err}
+	for _, o := range p.findOrphans(schemas, d.dictionary()) {
+		if o.Data != "" && p.err == nil {
 			warn(o.Error())
 		}
 	}
-	for _, err := range d.findUnlisted() {
+	for _, err := range p.findUnlisted(schemas) {
 		warn(err.Error())
 	}
 	for _, s := range schemas {
-		d.auditTriggers(s, warn)
+		p.auditTriggers(s, warn)
+	}
+	if p.err != nil {
+		warn(fmt.Sprintf("the search for lost files is incomplete: %v", p.err))
 	}
 }

@@ -82,7 +82,11 @@ func (d *Dir) runLoggedPartitionDDL(kind, table, other string, do func() error) 
 		d.unfinishedDDL.Store(nil)
 		return errors.New("an earlier change of a partitioned table has now been completed; repeat the statement")
 	}
+	defer d.renewPartitionReserve()
 	err := d.logPartitionDDL(kind, table, other)
+	if err != nil && d.removeUnsynced(ddlLogFile) == nil { // only its sync may have failed, and recovery would run the operation
+		return errors.Join(err, d.disk.SyncFolder("."))
+	}
 	if err == nil {
 		err = do()
 	}
@@ -150,8 +154,8 @@ func (d *Dir) replayPartitionDDL(kind, table, other string) error {
 	case intentEmptyPartitions:
 		return d.emptyPartitions(table, other)
 	case intentCreateParts:
-		if d.exists(table + ".frm") {
-			return nil
+		if isDefined, err := d.exists(table + ".frm"); err != nil || isDefined {
+			return err
 		}
 		return d.dropPartitions(table)
 	case intentDropParts:
@@ -184,7 +188,9 @@ func (d *Dir) readPartitionList(table string) ([]frm.Partition, error) {
 // partitionExists reports whether a partition's data exists.
 func (d *Dir) partitionExists(part *disk.Table) (bool, error) {
 	if !isInnoDB(part) {
-		return d.exists(part.Path+".MYI") || d.exists(part.Path+".ARZ"), nil
+		p := probe{dir: d}
+		exists := p.has(part.Path+".MYI") || p.has(part.Path+".ARZ")
+		return exists, p.err
 	}
 	e, err := innodbOf(d)
 	return err == nil && e.Has(part.Path), err
@@ -255,20 +261,36 @@ func (d *Dir) renamePartitions(from, to string) error {
 		})
 	}
 	for _, end := range []string{".par", ".frm"} {
-		if err == nil && d.exists(from+end) {
-			err = d.renameDurably(from+end, to+end)
+		if err == nil {
+			err = d.renameIfExists(from+end, to+end)
 		}
 	}
 	return err
 }
 
-// truncatePartitions empties all partitions.
+// truncatePartitions empties all partitions. It logs no intent, because no recovery could complete the truncation of a
+// damaged table.
 func (d *Dir) truncatePartitions(t *disk.Table) error {
 	list, err := d.readPartitionList(t.Path)
+	if err == nil {
+		err = d.checkTruncate(t, list)
+	}
 	if err != nil {
 		return err
 	}
 	return d.truncateEachPartition(t, list)
+}
+
+// checkTruncate returns an error if InnoDB would refuse to empty one of the listed partitions.
+func (d *Dir) checkTruncate(t *disk.Table, list []frm.Partition) error {
+	if t.RowEngine() != disk.InnoDB {
+		return nil
+	}
+	e, err := innodbOf(d)
+	for i := 0; i < len(list) && err == nil; i++ {
+		err = e.CheckTruncate(partitionTable(t, t.Path, &list[i]))
+	}
+	return err
 }
 
 func (d *Dir) truncateEachPartition(t *disk.Table, list []frm.Partition) error {
@@ -278,7 +300,9 @@ func (d *Dir) truncateEachPartition(t *disk.Table, list []frm.Partition) error {
 		if err == nil {
 			err = e.Truncate(part)
 		}
-		if err != nil {
+		if err != nil && i > 0 {
+			return PartlyEmptiedError{err}
+		} else if err != nil {
 			return err
 		}
 	}

@@ -157,8 +157,9 @@ func (d *Dir) renameFiles(engine disk.Definer, t, to *disk.Table) error {
 		return err
 	}
 	if err = engine.Rename(t, to); err != nil {
-		if failed := d.finishFileMove(t.Path, to.Path); failed != nil || d.exists(to.Path+".frm") {
-			return d.leaveToRecovery(errors.Join(err, failed))
+		p := probe{dir: d}
+		if failed := d.finishFileMove(t.Path, to.Path); failed != nil || p.has(to.Path+".frm") || p.err != nil {
+			return d.leaveToRecovery(errors.Join(err, failed, p.err))
 		}
 		return err
 	}
@@ -168,18 +169,21 @@ func (d *Dir) renameFiles(engine disk.Definer, t, to *disk.Table) error {
 // finishFileMove completes an interrupted renameFiles if the first file was already moved. In either case it removes
 // the marker.
 func (d *Dir) finishFileMove(from, to string) error {
-	t, _ := frm.ReadTable(d.disk, from) // if the old .frm file is gone, the rename is complete
-	if t == nil || d.exists(to+".frm") || len(filesOfEngines[t.Kind()]) == 0 {
-		return d.endOperation(from)
+	t, err := frm.ReadTable(d.disk, from) // if the old .frm file is gone, the rename is complete
+	p, isHalfDone := probe{d, ioFailure(err)}, false
+	if t != nil && len(filesOfEngines[t.Kind()]) > 0 {
+		first := filesOfEngines[t.Kind()][0]
+		isHalfDone = !p.has(to+".frm") && !p.has(from+first) && p.has(to+first)
 	}
-	if first := filesOfEngines[t.Kind()][0]; d.exists(from+first) || !d.exists(to+first) {
+	if p.err != nil {
+		return p.err
+	}
+	if !isHalfDone {
 		return d.endOperation(from)
 	}
 	for _, end := range []string{".MYI", myisam.SumsSuffix, ".CSM"} {
-		if d.exists(from + end) {
-			if err := d.renameDurably(from+end, to+end); err != nil {
-				return err
-			}
+		if err := d.renameIfExists(from+end, to+end); err != nil {
+			return err
 		}
 	}
 	return d.finishMove(from, to)
@@ -244,8 +248,11 @@ func settle(d *Dir, e *innodb.Engine, table string) error {
 		return settleMove(d, e, table, lines[0], lines[1], lines[2])
 	case len(lines) == 3 && lines[0] == moveFiles:
 		return d.finishFileMove(table, lines[1])
-	case len(lines) == 3 && lines[0] == moveOver && !d.exists(lines[1]+".frm"):
-		return d.finishOverwrite(table, lines[1])
+	case len(lines) == 3 && lines[0] == moveOver:
+		var isUnchanged bool
+		if isUnchanged, err = d.exists(lines[1] + ".frm"); err == nil && !isUnchanged {
+			return d.finishOverwrite(table, lines[1])
+		}
 	case len(text) == 0:
 		err = matchFiles(d, e, table)
 	}
@@ -258,9 +265,12 @@ func settle(d *Dir, e *innodb.Engine, table string) error {
 // settleMove completes the move of a table that the dictionary has under its new name. MySQL ignores markers, and may have
 // given either name to another table since.
 func settleMove(d *Dir, e *innodb.Engine, from, kind, to, id string) error {
-	switch {
-	case !d.exists(from + ".frm"):
-	case kind == moveRename && d.exists(to+".frm"): // the .frm file of `from` is not needed, or is another table's
+	p := probe{dir: d}
+	switch hasOld, hasNew := p.has(from+".frm"), p.has(to+".frm"); {
+	case p.err != nil:
+		return p.err
+	case !hasOld:
+	case kind == moveRename && hasNew: // the .frm file of `from` is not needed, or is another table's
 		return d.endOperation(from)
 	case id != "" && id != strconv.FormatUint(e.TableID(to), 10):
 		return fmt.Errorf("%w: a crash left the file %s%s, and the table %s has been replaced since; check that table, and remove the file",
@@ -277,6 +287,8 @@ func matchFiles(d *Dir, e *innodb.Engine, table string) error {
 	}
 	t, err := frm.ReadTable(d.disk, table)
 	switch {
+	case ioFailure(err) != nil:
+		return err
 	case errors.Is(err, frm.ErrView) || err == nil && !isInnoDB(t): // MySQL has reused the name in the meantime
 		return nil
 	case !e.Has(table):
@@ -294,7 +306,8 @@ func matchFiles(d *Dir, e *innodb.Engine, table string) error {
 func settleAll(d *Dir, e *innodb.Engine) error {
 	schemas, err := d.SchemaNames()
 	for _, s := range schemas {
-		files, _ := d.disk.List(path.Clean(s.Path)) // removeLeftovers reports a failure
+		files, failed := d.disk.List(path.Clean(s.Path))
+		err = errors.Join(err, ReadFailure(failed))
 		for _, f := range files {
 			if name, ok := strings.CutSuffix(f.Name(), markerExtension); ok && err == nil {
 				err = settle(d, e, s.Path+name)

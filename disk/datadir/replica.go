@@ -102,11 +102,11 @@ func (d *Dir) OwnsDamage(err error) bool {
 // state temporarily during DDL.
 func (d *Dir) CheckDefined(schema, table string) error {
 	n := Name{schema, table, PathOf(schema, table)}
-	if d.exists(n.Path + ".frm") {
-		return nil
+	if isDefined, err := d.exists(n.Path + ".frm"); err != nil || isDefined {
+		return err
 	}
-	if t := d.InferTable(n); t.Engine == "MEMORY" && t.Partitions == nil {
-		return nil
+	if t, err := d.InferTable(n); err != nil || t.Engine == "MEMORY" && t.Partitions == nil {
+		return err
 	}
 	return missingDefinition(n)
 }
@@ -136,8 +136,10 @@ func (d *Dir) CheckFiles(schema, table string) error {
 		}
 	}
 	for _, path := range paths {
-		if e, err := innodbOf(d); err == nil && e.HasOwnFile(path) && !d.exists(path+".ibd") {
-			return fmt.Errorf("%s.ibd: %w", path, innodb.ErrTablespaceMissing)
+		if e, err := innodbOf(d); err == nil && e.HasOwnFile(path) {
+			if exists, err := d.exists(path + ".ibd"); !exists {
+				return cmp.Or(err, fmt.Errorf("%s.ibd: %w", path, innodb.ErrTablespaceMissing))
+			}
 		}
 	}
 	_, err = d.Triggers(n)

@@ -1,6 +1,7 @@
 package datadir
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -33,18 +34,19 @@ func (d *Dir) SchemaCollation(n Name) (uint16, error) {
 	const advice = "ALTER DATABASE with the right CHARACTER SET and COLLATE replaces it"
 	name, mark := path.Join(path.Dir(n.Path), schemaFile), path.Join(path.Dir(n.Path), schemaMarkFile)
 	data, err := d.readFile(name)
+	p := probe{dir: d}
 	if errors.Is(err, fs.ErrNotExist) || err == nil && len(data) == 0 { // MySQL does not sync it, so a crash may leave it empty
-		if !d.o.Write || !d.exists(mark) {
-			return 0, nil
+		if !d.o.Write || !p.has(mark) {
+			return 0, p.err
 		}
-		if data, _ = d.readFile(name); len(data) == 0 { // read again, in case the database has just been created
-			return 0, fmt.Errorf("%s is missing or empty; %s", name, advice)
+		if data = p.read(name); len(data) == 0 { // read again, in case the database has just been created
+			return 0, cmp.Or(p.err, fmt.Errorf("%s is missing or empty; %s", name, advice))
 		}
 		err = nil
 	}
 	id := frm.ParseSchema(data)
-	if charset := onlyCharset.FindSubmatch(data); charset != nil && !(d.o.Write && d.exists(mark)) {
-		return collation.DefaultOf(string(charset[1])), err
+	if charset := onlyCharset.FindSubmatch(data); charset != nil && !(d.o.Write && p.has(mark)) {
+		return collation.DefaultOf(string(charset[1])), cmp.Or(err, p.err)
 	}
 	if len(data) > 0 && id == 0 && d.o.Write && !collationLine.Match(data) {
 		err = fmt.Errorf("%s is damaged; %s", name, advice)

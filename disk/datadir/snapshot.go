@@ -110,7 +110,9 @@ func (s *Snapshot) list(root, dir string) error {
 	for _, info := range entries {
 		name := path.Join(dir, info.Name())
 		if info.Mode()&os.ModeSymlink != 0 {
-			if info, err = os.Stat(filepath.Join(root, name)); err != nil {
+			if info, err = os.Stat(filepath.Join(root, name)); ReadFailure(err) != nil {
+				return err
+			} else if err != nil {
 				continue // a dangling link
 			}
 		}

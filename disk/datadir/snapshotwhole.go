@@ -31,14 +31,19 @@ type wholeCheck struct {
 
 	myisamBoot uint32
 	dictionary map[string]bool // Dir.dictionary at that moment
-	unlisted   []error         // Dir.findUnlisted at that moment
+	unlisted   []error         // probe.findUnlisted at that moment, or why it failed
 }
 
 // ExpectWhole makes CopyChecked fail with ErrIncomplete if tables lack files. CopyChecked then also fails on damage
 // that PageCheck does not cover. No DDL may have run since the snapshot began.
 func (d *Dir) ExpectWhole(s *Snapshot) {
+	schemas, err := d.SchemaNames()
+	p := probe{d, err}
 	s.whole = &wholeCheck{boot: d.boot(), myisamBoot: d.myisamBoot(), sizes: map[string]int64{}, innodb: map[string]bool{}, dictionary: d.dictionary(),
-		unlisted: d.findUnlisted()}
+		unlisted: p.findUnlisted(schemas)}
+	if p.err != nil {
+		s.whole.unlisted = []error{p.err}
+	}
 	for _, f := range s.files {
 		s.whole.sizes[f.Name] = f.Size
 	}
@@ -121,7 +126,8 @@ func (s *Snapshot) checkTables(alive func() error) error {
 			return err
 		}
 	}
-	for _, o := range d.findOrphans(schemas, s.whole.dictionary) {
+	p := probe{dir: d} // the view keeps its own failure
+	for _, o := range p.findOrphans(schemas, s.whole.dictionary) {
 		if o.Data != "" && view.failure == nil {
 			return fmt.Errorf("%w: %w", ErrIncomplete, o)
 		}

@@ -317,21 +317,35 @@ func (t *transaction) Undo(to disk.Savepoint) (err error) {
 	return err
 }
 
-// Commit commits InnoDB's changes first. Those of other engines persist in any case.
-func (t *transaction) Commit() (err error) {
-	for _, p := range t.parts {
+// A Flusher is a transaction that can write its irreversible changes before it commits.
+type Flusher interface{ Flush() error }
+
+var _ Flusher = (*transaction)(nil)
+
+// Flush writes the changes of the engines other than InnoDB, which persist even if the transaction is rolled back.
+func (t *transaction) Flush() (err error) {
+	for _, p := range t.parts[1:] {
 		err = errors.Join(err, p.Commit())
 	}
 	return err
 }
 
-// CommitWith is like Commit, but attaches a binary log record or a slave's position to InnoDB's commit.
-func (t *transaction) CommitWith(o disk.CommitOptions) error {
-	err := t.parts[0].(disk.LoggedCommitter).CommitWith(o)
-	for _, p := range t.parts[1:] {
-		err = errors.Join(err, p.Commit())
+// Commit commits InnoDB's changes last, so that they are rolled back if the caller gets an error.
+func (t *transaction) Commit() error {
+	if err := t.Flush(); err != nil {
+		return errors.Join(err, t.parts[0].Rollback())
 	}
-	return err
+	return t.parts[0].Commit()
+}
+
+// CommitWith is like Commit, but attaches a binary log record or a slave's position to InnoDB's commit. A slave or a replica
+// commits even if Flush fails, because the rows stay in their tables and must not be applied again.
+func (t *transaction) CommitWith(o disk.CommitOptions) error {
+	err := t.Flush()
+	if err != nil && o.Source == nil && !t.dir.o.Replica {
+		return errors.Join(err, t.parts[0].Rollback())
+	}
+	return errors.Join(t.parts[0].(disk.LoggedCommitter).CommitWith(o), err)
 }
 
 // Commits returns the stage through which all commits pass, or nil if InnoDB cannot be written.

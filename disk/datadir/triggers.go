@@ -1,6 +1,7 @@
 package datadir
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -28,11 +29,12 @@ var ErrTriggersMissing = fmt.Errorf("%w: it is missing", frm.ErrDamaged)
 func (d *Dir) Triggers(n Name) ([]frm.Trigger, error) {
 	data, err := d.readFile(n.Path + ".TRG")
 	if errors.Is(err, fs.ErrNotExist) {
-		left := slices.DeleteFunc(d.leftTriggerNames(n), func(file string) bool { return !d.isConfirmed(file) })
-		if len(left) == 0 {
+		p := probe{dir: d}
+		left := slices.DeleteFunc(p.leftTriggerNames(n), func(file string) bool { return !p.isConfirmed(file) })
+		if len(left) == 0 && p.err == nil {
 			return nil, nil
 		}
-		err = fmt.Errorf("%s.TRG: %w; put back its latest version, or remove %s to give up the table's triggers", n.Path, ErrTriggersMissing, strings.Join(left, " and "))
+		err = cmp.Or(p.err, fmt.Errorf("%s.TRG: %w; put back its latest version, or remove %s to give up the table's triggers", n.Path, ErrTriggersMissing, strings.Join(left, " and ")))
 		if !d.o.Force {
 			return nil, err
 		}
@@ -49,18 +51,25 @@ func (d *Dir) Triggers(n Name) ([]frm.Trigger, error) {
 	return triggers, nil
 }
 
-func (d *Dir) isConfirmed(file string) bool {
-	data, _ := d.readFile(file) // an unreadable file is ignored
-	return strings.HasSuffix(string(data), "\n"+confirmedLine)
+// readTriggerName returns the content of a .TRN file, or nil if it is missing or the server may not read it.
+func (p *probe) readTriggerName(file string) []byte {
+	data, err := p.dir.readFile(file)
+	p.note(ReadFailure(err))
+	return data
+}
+
+func (p *probe) isConfirmed(file string) bool {
+	return strings.HasSuffix(string(p.readTriggerName(file)), "\n"+confirmedLine)
 }
 
 // confirmTriggerNames adds confirmedLine to the .TRN files that MySQL or an earlier release wrote for a table.
 func (d *Dir) confirmTriggerNames(n Name) error {
 	triggers, err := d.Triggers(n)
+	p := probe{dir: d}
 	for _, t := range triggers {
-		if file := triggerNameFile(n, t); file != "" && !d.isConfirmed(file) {
+		if file := triggerNameFile(n, t); file != "" && !p.isConfirmed(file) {
 			d.triggersMu.Lock()
-			if d.tableOfTrigger(file) == n.Table && d.exists(n.Path+".TRG") {
+			if p.tableOfTrigger(file) == n.Table && p.has(n.Path+".TRG") {
 				_ = d.writeTriggerName(file, n) // the triggers work without the line, so errors such as a full disk are ignored
 			}
 			d.triggersMu.Unlock()
@@ -70,12 +79,12 @@ func (d *Dir) confirmTriggerNames(n Name) error {
 }
 
 // missingTriggerNames returns the .TRN files that a table's triggers lack. Panda does not need them, but MySQL does.
-func (d *Dir) missingTriggerNames(n Name, triggers []frm.Trigger) (files []string) {
-	if len(d.knownTriggerNames(path.Dir(n.Path))[n.Table]) >= len(triggers) { // there are enough files, even if MySQL parsed a trigger's name differently
+func (p *probe) missingTriggerNames(n Name, triggers []frm.Trigger) (files []string) {
+	if len(p.knownTriggerNames(path.Dir(n.Path))[n.Table]) >= len(triggers) { // there are enough files, even if MySQL parsed a trigger's name differently
 		return nil
 	}
 	for _, t := range triggers {
-		if file := triggerNameFile(n, t); file != "" && !d.exists(file) {
+		if file := triggerNameFile(n, t); file != "" && !p.has(file) && p.err == nil {
 			files = append(files, file)
 		}
 	}
@@ -83,10 +92,11 @@ func (d *Dir) missingTriggerNames(n Name, triggers []frm.Trigger) (files []strin
 }
 
 // auditTriggers is Audit for the triggers of a database.
-func (d *Dir) auditTriggers(schema Name, warn func(string)) {
-	folder := path.Clean(schema.Path)
-	tables := slices.Collect(maps.Keys(d.knownTriggerNames(folder)))
-	files, _ := d.disk.List(folder) // an unreadable folder is ignored
+func (p *probe) auditTriggers(schema Name, warn func(string)) {
+	d, folder := p.dir, path.Clean(schema.Path)
+	tables := slices.Collect(maps.Keys(p.knownTriggerNames(folder)))
+	files, err := d.disk.List(folder)
+	p.note(ReadFailure(err))
 	for _, f := range files {
 		if table, ok := strings.CutSuffix(f.Name(), ".TRG"); ok {
 			tables = append(tables, collation.TableName(table))
@@ -95,14 +105,14 @@ func (d *Dir) auditTriggers(schema Name, warn func(string)) {
 	slices.Sort(tables)
 	for _, table := range slices.Compact(tables) {
 		n := Name{schema.Schema, table, schema.Path + collation.FileName(table)}
-		if !d.exists(n.Path + ".frm") {
+		if !p.has(n.Path + ".frm") {
 			continue
 		}
 		triggers, err := d.Triggers(n)
 		if err != nil {
 			warn(err.Error())
 		}
-		for _, file := range d.missingTriggerNames(n, triggers) {
+		for _, file := range p.missingTriggerNames(n, triggers) {
 			if err := d.writeTriggerName(file, n); err != nil {
 				warn(fmt.Sprintf("%s is missing, and cannot be written: %v", file, err))
 			} else {
@@ -127,38 +137,40 @@ func (d *Dir) writeTriggerName(file string, n Name) error {
 }
 
 // leftTriggerNames returns the .TRN files that still name a table although its .TRG file is gone.
-func (d *Dir) leftTriggerNames(n Name) []string {
-	return slices.DeleteFunc(slices.Clone(d.knownTriggerNames(path.Dir(n.Path))[n.Table]), func(file string) bool {
-		return d.tableOfTrigger(file) != n.Table || d.exists(n.Path+".TRG")
+func (p *probe) leftTriggerNames(n Name) []string {
+	return slices.DeleteFunc(slices.Clone(p.knownTriggerNames(path.Dir(n.Path))[n.Table]), func(file string) bool {
+		return p.tableOfTrigger(file) != n.Table || p.has(n.Path+".TRG")
 	})
 }
 
 // knownTriggerNames is listTriggerNames, but searches each database once.
-func (d *Dir) knownTriggerNames(folder string) map[string][]string {
-	known, ok := d.triggerNames.Load(folder)
+func (p *probe) knownTriggerNames(folder string) map[string][]string {
+	known, ok := p.dir.triggerNames.Load(folder)
 	if !ok {
-		known, _ = d.triggerNames.LoadOrStore(folder, d.listTriggerNames(folder))
+		if known = p.listTriggerNames(folder); p.err == nil {
+			known, _ = p.dir.triggerNames.LoadOrStore(folder, known)
+		}
 	}
 	return known.(map[string][]string)
 }
 
 // listTriggerNames returns the .TRN files of a database, grouped by table.
-func (d *Dir) listTriggerNames(folder string) map[string][]string {
+func (p *probe) listTriggerNames(folder string) map[string][]string {
 	files := map[string][]string{}
-	entries, _ := d.disk.List(folder) // an unreadable folder is ignored
+	entries, err := p.dir.disk.List(folder)
+	p.note(ReadFailure(err))
 	for _, e := range entries {
 		if trigger, ok := strings.CutSuffix(e.Name(), ".TRN"); ok && trigger != "" {
 			file := folder + "/" + e.Name()
-			table := d.tableOfTrigger(file)
+			table := p.tableOfTrigger(file)
 			files[table] = append(files[table], file)
 		}
 	}
 	return files
 }
 
-func (d *Dir) tableOfTrigger(file string) string {
-	data, _ := d.readFile(file) // a damaged file names no table
-	table, _ := frm.ParseTriggerTable(data)
+func (p *probe) tableOfTrigger(file string) string {
+	table, _ := frm.ParseTriggerTable(p.readTriggerName(file)) // a damaged file names no table
 	return table
 }
 
@@ -169,10 +181,13 @@ func (d *Dir) SetTriggers(n Name, triggers []frm.Trigger) error {
 	}
 	d.triggersMu.Lock()
 	defer d.triggersMu.Unlock()
-	folder, old := path.Dir(n.Path), d.leftTriggerNames(n)
-	had := d.exists(n.Path + ".TRG")
+	p := probe{dir: d}
+	folder, old, had := path.Dir(n.Path), p.leftTriggerNames(n), p.has(n.Path+".TRG")
 	if had {
-		old = d.listTriggerNames(folder)[n.Table]
+		old = p.listTriggerNames(folder)[n.Table]
+	}
+	if p.err != nil {
+		return p.err
 	}
 	for _, file := range old {
 		if err := d.removeIfExists(file); err != nil {
@@ -193,8 +208,8 @@ func (d *Dir) SetTriggers(n Name, triggers []frm.Trigger) error {
 	err := d.writeAtomically(n.Path+".TRG", frm.AppendCheckedTriggers(nil, triggers))
 	var files []string
 	for _, t := range triggers {
-		if file := triggerNameFile(n, t); file != "" && err == nil {
-			files, err = append(files, file), d.writeTriggerName(file, n)
+		if file := triggerNameFile(n, t); file != "" && err == nil && d.writeTriggerName(file, n) == nil { // the triggers work without it, and Audit writes it later
+			files = append(files, file)
 		}
 	}
 	if known, ok := d.triggerNames.Load(folder); ok { // so that a later loss of the .TRG file is noticed

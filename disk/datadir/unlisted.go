@@ -1,6 +1,7 @@
 package datadir
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"math"
@@ -15,9 +16,9 @@ import (
 
 // findUnlisted returns an error for each table whose .par file omits a partition that has rows, for example because the
 // .par file is an older copy. From then on, such a table cannot be opened. No DDL may be running.
-func (d *Dir) findUnlisted() (found []error) {
-	schemas, _ := d.SchemaNames() // Open has listed them
-	parts, defined := d.listParts(schemas, d.dictionary())
+func (p *probe) findUnlisted(schemas []Name) (found []error) {
+	d := p.dir
+	parts, defined := p.listParts(schemas, d.dictionary())
 	byTable := map[string][]string{}
 	for _, part := range parts {
 		if table := tableOfPart(part); table != part && defined[table] {
@@ -37,12 +38,17 @@ func (d *Dir) findUnlisted() (found []error) {
 // It skips other tables, to avoid listing their database.
 func (d *Dir) checkPartitionList(table string) error {
 	if !d.o.Write {
-		d.searchUnlisted.Do(func() { d.findUnlisted() })
+		d.searchUnlisted.Do(func() {
+			schemas, _ := d.SchemaNames() // the caller has just found the table there
+			(&probe{dir: d}).findUnlisted(schemas)
+		})
 	}
 	if _, isSuspect := d.suspectLists.Load(table); !isSuspect {
 		return nil
 	}
-	err := d.checkListed(table, d.partsAt(table))
+	p := probe{dir: d}
+	parts := p.partsAt(table)
+	err := cmp.Or(p.err, d.checkListed(table, parts))
 	if err == nil {
 		d.suspectLists.Delete(table)
 	}
@@ -52,11 +58,12 @@ func (d *Dir) checkPartitionList(table string) error {
 // checkListed fails if one of a table's parts has rows and is not in the table's .par file. MySQL may leave empty
 // partitions behind when ALTER TABLE fails. It may also leave temporary partitions, whose names end in #TMP# or #REN#.
 func (d *Dir) checkListed(table string, parts []string) error {
-	list, _ := d.readPartitionList(table) // opening the table reports any error
+	list, err := d.readPartitionList(table)
+	files := probe{d, ReadFailure(err)} // opening the table reports any other error
 	if len(list) == 0 || d.checkNoUnfinishedDDL(&disk.Table{Path: table}) != nil || isAlterCopy(table) {
-		return nil
+		return files.err
 	}
-	if shadow := path.Dir(table) + "/#sql-" + path.Base(table); d.exists(shadow+".par") || d.exists(shadow+".frm") {
+	if shadow := path.Dir(table) + "/#sql-" + path.Base(table); files.has(shadow+".par") || files.has(shadow+".frm") {
 		return nil // MySQL has crashed in ALTER TABLE, while it filled partitions that the list does not have yet
 	}
 	listed, oldest := map[string]bool{}, uint64(math.MaxUint64)
@@ -68,12 +75,12 @@ func (d *Dir) checkListed(table string, parts []string) error {
 		if id := d.tableID(part); id != 0 && id < oldest { // a leftover of an earlier table with this name
 			continue
 		}
-		if !listed[foldPartName(part)] && part != table && partName.MatchString(path.Base(part)) && !strings.HasSuffix(part, "#") && d.hasRows(table, part) {
+		if !listed[foldPartName(part)] && part != table && partName.MatchString(path.Base(part)) && !strings.HasSuffix(part, "#") && files.hasRows(table, part) && files.err == nil {
 			return fmt.Errorf("%s.par: %w: it does not list the partition %s, which has rows; put back the latest version of the .par and .frm files, "+
 				"or copy both files from an empty table with the latest partitions. If the partition is a leftover, move its files away", table, frm.ErrDamaged, part)
 		}
 	}
-	return nil
+	return files.err
 }
 
 // tableID returns a partition's ID in InnoDB's dictionary, or 0 if it is not there. Newer tables have higher IDs.
@@ -95,26 +102,28 @@ func foldPartName(part string) string {
 
 // hasRows reports whether a partition is known to have rows. It ignores a file that lacks its index file or its entry in
 // the dictionary, because such a file is more likely a spare copy.
-func (d *Dir) hasRows(table, part string) bool {
+func (p *probe) hasRows(table, part string) bool {
+	d := p.dir
 	if !d.isInDictionary(part) {
-		file := d.dataFileOf(part)
-		return file == part+".ARZ" || file == part+".MYD" && d.exists(part+".MYI")
+		file := p.dataFileOf(part)
+		return file == part+".ARZ" || file == part+".MYD" && p.has(part+".MYI")
 	}
 	t, err := frm.ReadTable(d.disk, table)
-	if err != nil {
+	if p.note(err); err != nil {
 		return false
 	}
 	t.Path, t.Engine, t.Partitions = part, disk.InnoDB.String(), nil
 	rows, err := d.Open(t)
-	if err != nil {
+	if p.note(err); err != nil {
 		return false
 	}
 	defer rows.Close()
 	cursor, err := rows.Scan(&disk.Scan{Index: -1})
-	if err != nil {
+	if p.note(err); err != nil {
 		return false
 	}
 	defer cursor.Close()
-	row, _ := cursor.Next()
+	row, err := cursor.Next()
+	p.note(err)
 	return row != nil
 }

@@ -3,6 +3,7 @@ package datadir
 import (
 	"errors"
 
+	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/collation"
 	"github.com/pandabeardb/panda/disk/frm"
 )
@@ -27,6 +28,9 @@ func (d *Dir) DropView(schema, name string) error {
 // RenameView gives a view an unused name in its database.
 func (d *Dir) RenameView(schema, from, to string) error {
 	if err := d.checkWritable(); err != nil {
+		return err
+	}
+	if err := d.checkUnused(&disk.Table{Schema: schema, Name: to, Path: PathOf(schema, to)}); err != nil {
 		return err
 	}
 	return d.renameDurably(viewFile(schema, from), viewFile(schema, to))

@@ -56,8 +56,11 @@ func (d *Dir) readStamp() (string, error) {
 
 // ensureStamp returns the stamp, and writes one if necessary. It returns "" for a directory that MySQL cannot use.
 func (d *Dir) ensureStamp() (string, error) {
-	if d.o.scratch || d.o.Replica || !d.exists(firstRedoLog) {
+	if d.o.scratch || d.o.Replica {
 		return "", nil
+	}
+	if exists, err := d.exists(firstRedoLog); !exists {
+		return "", err
 	}
 	d.stampMu.Lock()
 	defer d.stampMu.Unlock()
@@ -136,14 +139,23 @@ func (d *Dir) BreakWitness() error {
 	return d.removeIfExists(witnessFile)
 }
 
-// hasLostRedoLog reports whether InnoDB will refuse the directory because its redo log was removed after a crash. The
+// prepareRecovery refuses stale recovery files. It leaves the refusal to InnoDB if the redo log was removed after a crash. The
 // recovery files are then not stale: they are needed as soon as the log is put back.
-func (d *Dir) hasLostRedoLog() bool {
-	if d.exists(firstRedoLog) || !d.exists(innodb.InUseFile) {
-		return false
+func (d *Dir) prepareRecovery() error {
+	p := probe{dir: d}
+	if !p.has(firstRedoLog) && p.has(innodb.InUseFile) {
+		system, err := innodb.SystemFiles(d.disk)
+		if p.note(err); len(system) > 0 {
+			return p.err
+		}
 	}
-	system, _ := innodb.SystemFiles(d.disk)
-	return len(system) > 0
+	if p.err != nil {
+		return p.err
+	}
+	if err := d.refuseStaleLogs(); err != nil {
+		return err
+	}
+	return d.prepareRenameRecovery()
 }
 
 // refuseStaleLogs fails if MySQL has used the directory since a crash left ddlLogFile or exchangeLogFile. Earlier releases

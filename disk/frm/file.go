@@ -20,7 +20,10 @@ func ReadFile(folder dio.FS, name string) ([]byte, error) {
 	}
 	defer f.Close()
 	size, err := f.Size()
-	if err != nil || size > fileMax {
+	if err != nil {
+		return nil, err
+	}
+	if size > fileMax {
 		return nil, fmt.Errorf("%s: %w", name, ErrFormat)
 	}
 	data := make([]byte, size)

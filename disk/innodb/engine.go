@@ -185,9 +185,11 @@ func recoverFiles(folder dio.FS, names []string, size LogSize, writes *tablespac
 	if errors.Is(err, io.EOF) {
 		err = fmt.Errorf("%s is cut short; put back the latest version of the whole file, or restore a backup", names[len(names)-1])
 	}
-	if f, missing := folder.Open(InUseFile, dio.ReadOnly); missing == nil { // the last start may have ended after it had emptied the log
+	if f, failed := folder.Open(InUseFile, dio.ReadOnly); failed == nil { // the last start may have ended after it had emptied the log
 		crashed = true
 		f.Close()
+	} else if err == nil && !errors.Is(failed, fs.ErrNotExist) {
+		err = failed
 	}
 	return crashed, err
 }

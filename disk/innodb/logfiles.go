@@ -87,6 +87,8 @@ func checkSkippedSpaces(folder dio.FS, names []string, skipped []uint32) error {
 		if f, err := folder.Open(table+".frm", dio.ReadOnly); err == nil {
 			f.Close()
 			return fmt.Errorf("%s.ibd is missing or damaged, and the redo log has changes for it; put back the latest version of the file, or remove %s.frm to give up the table", name, table)
+		} else if !errors.Is(err, fs.ErrNotExist) {
+			return err
 		}
 	}
 	return err

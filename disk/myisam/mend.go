@@ -57,7 +57,10 @@ func (e *Engine) Protect(t *disk.Table) error {
 
 // restoreHeader replaces a damaged header with its copy in the checksum file, and marks the table for a repair.
 func (e *Engine) restoreHeader(table string, damaged *Header) (restored bool, err error) {
-	saved := e.readSumFile(table)
+	saved, err := e.readSumFile(table)
+	if err != nil {
+		return false, err
+	}
 	if _, err := saved.restrictTo(damaged, table); err == nil {
 		return false, nil
 	}

@@ -122,7 +122,7 @@ func (e *Engine) repair(t *disk.Table, expected *State) error {
 	copied := *t
 	copied.Path = t.Path + RepairSuffix
 	if err := e.emptyLike(t, &copied); err != nil {
-		return err
+		return errors.Join(err, e.Drop(&copied))
 	}
 	damaged := size < expected.DataBytes
 	all := &Engine{disk: e.disk, damaged: func(error) { damaged = true }}
@@ -150,7 +150,7 @@ func (e *Engine) Rebuild(t *disk.Table) (count int64, err error) {
 	copied := *wide
 	copied.Path = t.Path + RepairSuffix
 	if err = e.Create(&copied, nil); err != nil {
-		return 0, errors.Join(err, source.Close())
+		return 0, errors.Join(err, source.Close(), e.Drop(&copied))
 	}
 	return e.exchange(source, &copied, func(int64) bool { return true })
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"hash/crc32"
 	"io/fs"
+	"syscall"
 
 	"github.com/pandabeardb/panda/disk/dio"
 )
@@ -100,10 +101,18 @@ func (s *sumFile) restrictTo(h *Header, table string) (valid bool, err error) {
 
 // validSums returns those of a table's saved checksums that apply to its files, or nil.
 func (e *Engine) validSums(table string, h *Header) (*sumFile, error) {
-	if e.unchecked || h.unclean() && e.isRepairInterrupted(table) {
+	if e.unchecked {
 		return nil, nil
 	}
-	s := e.readSumFile(table)
+	if h.unclean() {
+		if isInterrupted, err := e.isRepairInterrupted(table); err != nil || isInterrupted {
+			return nil, err
+		}
+	}
+	s, err := e.readSumFile(table)
+	if err != nil {
+		return nil, err
+	}
 	valid, err := s.restrictTo(h, table)
 	if err != nil && e.damaged != nil {
 		e.damaged(err)
@@ -117,24 +126,33 @@ func (e *Engine) validSums(table string, h *Header) (*sumFile, error) {
 
 // isRepairInterrupted reports whether a repair has replaced the data file but not the index file. Repairs by earlier
 // releases leave the stamp in the index file.
-func (e *Engine) isRepairInterrupted(table string) bool {
+func (e *Engine) isRepairInterrupted(table string) (isInterrupted bool, err error) {
 	exists := func(end string) bool {
-		f, err := e.disk.Open(table+RepairSuffix+end, dio.ReadOnly)
-		return err == nil && f.Close() == nil
+		f, failed := e.disk.Open(table+RepairSuffix+end, dio.ReadOnly)
+		if failed == nil {
+			f.Close()
+		} else if !errors.Is(failed, fs.ErrNotExist) && !errors.Is(failed, syscall.ENAMETOOLONG) {
+			err = failed
+		}
+		return failed == nil
 	}
-	return exists(".MYI") && !exists(".MYD")
+	isInterrupted = exists(".MYI") && !exists(".MYD")
+	return isInterrupted, err
 }
 
-// readSumFile returns a table's checksums, or nil if they cannot be read.
-func (e *Engine) readSumFile(table string) *sumFile {
+// readSumFile returns a table's checksums, or nil if they are missing or unreadable for good. A lack of descriptors is an
+// error, because the table would get new checksums for data that nobody has verified.
+func (e *Engine) readSumFile(table string) (*sumFile, error) {
 	f, size, err := e.open(table+SumsSuffix, dio.ReadOnly)
-	if err != nil {
-		return nil
+	if errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENFILE) {
+		return nil, err
+	} else if err != nil {
+		return nil, nil
 	}
 	defer f.Close()
 	data := make([]byte, min(size, sumsBytesMax))
 	n, _ := f.ReadAt(data, 0) // after a short read, the file fails its own checksum
-	return parseSumFile(data[:n])
+	return parseSumFile(data[:n]), nil
 }
 
 // writeSumFile replaces a table's checksums, without a sync. A table works without them, so writeSumFile ignores

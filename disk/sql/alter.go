@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/datadir"
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/partitions"
@@ -93,7 +94,9 @@ func (p *alterPlan) moves() bool {
 // checkMove checks and reserves the new name, before anything changes.
 func (p *alterPlan) checkMove() error {
 	s, schema := p.session, p.session.resolveSchema(p.newName.Schema)
-	if triggers, _ := s.loadTriggers(p.source); len(triggers) > 0 && schema != s.resolveSchema(p.statement.Table.Schema) {
+	if triggers, err := s.loadTriggers(p.source); datadir.ReadFailure(err) != nil {
+		return err
+	} else if len(triggers) > 0 && schema != s.resolveSchema(p.statement.Table.Schema) {
 		return errno.New(errno.TrgInWrongSchema)
 	}
 	if err := s.checkReservedName(p.newName.Name); err != nil {

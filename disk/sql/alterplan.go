@@ -121,7 +121,7 @@ func (p *alterPlan) define() error {
 		err = cmp.Or(p.checkRepeatableDefaults(), s.checkConstraintNames(d), p.lockRelationships(), p.lockChildrenOfRenamed())
 	}
 	if err == nil && !p.temporary && p.moves() {
-		err = s.checkMovedConstraints(&d.Table, s.resolveSchema(p.newName.Schema), p.newName.Name)
+		err = firstError(s.checkMovedConstraints(&d.Table, s.resolveSchema(p.newName.Schema), p.newName.Name), s.checkAsParent(p.source, &d.Table, p.newName))
 	}
 	if err != nil || p.temporary || details == nil {
 		return err

@@ -2,6 +2,7 @@ package sql
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -266,7 +267,10 @@ func (l *sessionLog) describeDropSchema(d *loggedDDL, name string) {
 	var before []string
 	d.intent.Remedy, d.lock = remedyFinish, func() error {
 		err := lock()
-		if before, _ = tables.Names(name); err == nil && len(before) == 0 {
+		if err == nil {
+			before, err = tables.Names(name)
+		}
+		if err == nil && len(before) == 0 {
 			err = l.announceFirstProgram(name)
 		}
 		return err
@@ -279,10 +283,11 @@ func (l *sessionLog) describeDropSchema(d *loggedDDL, name string) {
 		if d.Failure == nil {
 			return d.Text
 		}
-		left, _ := tables.Names(name)
 		var dropped []string
 		for _, table := range before {
-			if !slices.Contains(left, table) {
+			if exists, err := tables.Exists(name, table); err != nil {
+				l.session.server.master.shared.Log.ReportLostEvents(fmt.Errorf("a failed DROP DATABASE may have dropped %s.%s: %w", name, table, err))
+			} else if !exists {
 				dropped = append(dropped, frm.QuoteIdentifier(name)+"."+frm.QuoteIdentifier(table))
 			}
 		}
@@ -316,7 +321,7 @@ func (l *sessionLog) describeCatalog(d *loggedDDL, catalog, first string, object
 	locks := &l.session.locks
 	d.InvokerUser, d.InvokerHost = programs.SplitDefiner(l.session.evalSession.Account)
 	d.lock = func() error {
-		err := locks.beginWrite()
+		err := firstError(locks.checkCatalogUnlocked(catalog, mdl.SharedWrite), locks.beginWrite())
 		if err == nil && first != "" {
 			err = locks.manager.Acquire(&locks.owner, first, mdl.Exclusive, &d.held)
 		}
@@ -324,6 +329,9 @@ func (l *sessionLog) describeCatalog(d *loggedDDL, catalog, first string, object
 			err = firstError(rs.lockCatalogs(&d.held), l.session.checkNotMoved(object.Schema))
 		} else if err == nil {
 			err = locks.manager.Acquire(&locks.owner, catalog, mdl.Exclusive, &d.held)
+		}
+		if err == nil {
+			err = locks.lockCatalogTables(catalog, mdl.SharedWrite)
 		}
 		if err != nil {
 			return err
@@ -481,6 +489,10 @@ func (l *sessionLog) runLogged(d *loggedDDL, out Output, run func(Output) error)
 			}
 		}
 		err := run(held)
+		if errors.As(err, &datadir.PartlyEmptiedError{}) && s.replica == nil { // no statement describes what has happened
+			s.server.master.shared.Log.ReportLostEvents(fmt.Errorf("a failed TRUNCATE may have removed rows: %w", err))
+			return err
+		}
 		if d.Failure = err; err != nil && s.server.countChanged(d.intent.Objects) == 0 {
 			return err
 		}
@@ -511,7 +523,10 @@ func (l *sessionLog) withIntent(d *loggedDDL, do func() error) error {
 	if s.replica != nil {
 		s.replica.endDefinition(d, err)
 	}
-	return cmp.Or(err, s.server.master.shared.Log.RemoveIntent(&d.intent), d.journal.Remove())
+	if failed := s.server.master.shared.Log.RemoveIntent(&d.intent); failed != nil && err == nil { // recovery finds the statement in the log
+		s.warn("Warning", toMySQLError(failed))
+	}
+	return cmp.Or(err, d.journal.Remove())
 }
 
 // noteExclusiveLock is called when the session has locked a table's name exclusively, before it changes the table.

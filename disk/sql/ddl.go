@@ -455,10 +455,15 @@ func (s schemaChange) reserveTableName(schema, name string) error {
 	if err := s.acquireMDL(schema, name, name, mdl.Exclusive); err != nil {
 		return err
 	}
-	if _, err := s.server.tables.ResolveName(schema, name); err == nil { // another session created it first
-		return errno.New(errno.TableExistsError, name)
+	return s.checkNameUnused(schema, name) // another session may have created it first
+}
+
+// checkNameUnused fails if a permanent table or a view has a name.
+func (s schemaChange) checkNameUnused(schema, name string) error {
+	if exists, err := s.server.tables.Exists(schema, name); !exists {
+		return err
 	}
-	return nil
+	return errno.New(errno.TableExistsError, name)
 }
 
 // buildDefinition builds the definition for CREATE TABLE from its column list, from LIKE, or from a query's result.
@@ -586,6 +591,9 @@ func (s schemaChange) createFromDefinition(d *ddl.Builder, temporary bool) (*pla
 		return nil, err
 	}
 	source, err := s.findPermanentTable(d.Table.Schema, d.Table.Name)
+	if datadir.ReadFailure(err) != nil {
+		err = errors.Join(err, s.dropUnfinishedTable(&planner.Source{Schema: d.Table.Schema, Name: d.Table.Name}, false))
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -608,7 +616,12 @@ func (s schemaChange) insertSelected(q *ast.CreateTable, source *planner.Source,
 	if !q.Temporary {
 		s.allowBulkLoad(i)
 	}
-	return i, s.inTransaction(i.Run)
+	return i, s.inTransaction(func() error {
+		if err := i.Run(); err != nil || q.Temporary {
+			return err
+		}
+		return s.txn.Flush() // once the statement is logged, it is too late to drop the table
+	})
 }
 
 func (s schemaChange) dropTables(q *ast.DropTable) error {
@@ -662,7 +675,7 @@ func (s schemaChange) dropTables(q *ast.DropTable) error {
 		case err != nil:
 			return err
 		}
-		if source.Rows == nil && s.server.tables.IsOrphan(schema, t.Name) {
+		if isOrphan, _ := s.server.tables.IsOrphan(schema, t.Name); isOrphan { // dropTable reports an error
 			s.warn("Warning", toMySQLError(errors.New(source.Table.Path+".frm was missing; DROP TABLE deletes the other files of that name")))
 		}
 		if err := s.dropTable(schema, t.Name); err != nil {
@@ -742,7 +755,9 @@ func (s schemaChange) lockForDrop(schema, name string) (*planner.Source, error) 
 
 // lockForRemoval is like lockForDrop, but accepts any damage, including a damaged or missing .frm file.
 func (s schemaChange) lockForRemoval(schema, name string) (*planner.Source, error) {
-	if !s.isTemporary(schema, name) && s.server.tables.IsOrphan(schema, name) {
+	if isOrphan, err := s.server.tables.IsOrphan(schema, name); err != nil && !s.isTemporary(schema, name) {
+		return nil, err
+	} else if isOrphan && !s.isTemporary(schema, name) {
 		if err := s.locks.acquireSchema(schema, mdl.SharedRead); err != nil {
 			return nil, err
 		}
@@ -797,6 +812,9 @@ func (s schemaChange) renameTable(from, to *ast.TableName, restores bool, journa
 		if err := s.checkTableName(s.resolveSchema(to.Schema), to.Name); err != nil {
 			return err
 		}
+		if restores {
+			defer s.ignoreTemporary(s.resolveSchema(to.Schema), to.Name)()
+		}
 		return s.renameView(source, s.resolveSchema(to.Schema), to.Name, journal)
 	}
 	if err := s.reserveRenameTarget(to, false); err != nil {
@@ -819,11 +837,8 @@ func (s schemaChange) renameTable(from, to *ast.TableName, restores bool, journa
 	if err := firstError(s.checkMergeMove(source, renamed.Schema), s.checkMovedConstraints(source.Table, renamed.Schema, to.Name)); err != nil && !restores {
 		return err
 	}
-	if r := s.foreignKeyCatalog(source.Table); r != nil {
-		refusal := errno.New(errno.ErrorOnRename, "./"+source.Table.Path, "./"+datadir.PathOf(renamed.Schema, renamed.Name), ddl.CannotAddConstraint)
-		if err := r.ValidateAsParent(&renamed, refusal); err != nil {
-			return err
-		}
+	if err := s.checkAsParent(source, source.Table, to); err != nil {
+		return err
 	}
 	if err := journal.Add(source.Schema, source.Name, renamed.Schema, renamed.Name); err != nil {
 		return err
@@ -832,6 +847,18 @@ func (s schemaChange) renameTable(from, to *ast.TableName, restores bool, journa
 		s.locks.lockedTables.Rename(source.Schema, source.Name, renamed.Schema, renamed.Name)
 	}
 	return err
+}
+
+// checkAsParent checks a table against the foreign keys that already refer to its new name. t is the definition that it will
+// have then.
+func (s schemaChange) checkAsParent(source *planner.Source, t *disk.Table, to *ast.TableName) error {
+	r := s.foreignKeyCatalog(t)
+	if r == nil {
+		return nil
+	}
+	renamed := *t
+	renamed.Schema, renamed.Name, renamed.Path = s.resolveSchema(to.Schema), to.Name, ""
+	return r.ValidateAsParent(&renamed, errno.New(errno.ErrorOnRename, "./"+source.Table.Path, "./"+datadir.PathOf(renamed.Schema, renamed.Name), ddl.CannotAddConstraint))
 }
 
 // restoresName is an argument of renameTable. It means that the table gets back the name that it had before the
@@ -880,8 +907,8 @@ func (s schemaChange) reserveRenameTarget(to *ast.TableName, temporary bool) err
 	if err := s.locks.acquire(schema+"."+to.Name, mdl.Exclusive); err != nil {
 		return err
 	}
-	if _, err := s.server.tables.ResolveName(schema, to.Name); err == nil || temporary {
-		return errno.New(errno.TableExistsError, to.Name)
+	if err := s.checkNameUnused(schema, to.Name); err != nil || temporary {
+		return firstError(err, errno.New(errno.TableExistsError, to.Name))
 	}
 	return s.noteExclusiveLock(schema, to.Name)
 }
@@ -933,9 +960,14 @@ func (s schemaChange) truncateMergeChildren(source *planner.Source) error {
 		if s.isTemporary(child.Schema, child.Table) { // truncateTable would empty the temporary table instead
 			return errno.New(errno.NotSupportedYet, "TRUNCATE of a MERGE table while a temporary table hides one of its tables")
 		}
+		if _, err := s.lockForDrop(child.Schema, child.Table); err != nil { // all are locked before the first is emptied
+			return err
+		}
 	}
-	for _, child := range children {
-		if err := s.truncateTable(&ast.TableName{Schema: child.Schema, Name: child.Table}); err != nil {
+	for i, child := range children {
+		if err := s.truncateTable(&ast.TableName{Schema: child.Schema, Name: child.Table}); err != nil && i > 0 {
+			return datadir.PartlyEmptiedError{Err: err}
+		} else if err != nil {
 			return err
 		}
 	}

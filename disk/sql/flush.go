@@ -25,7 +25,7 @@ func (s tableLocking) execFlush(q *ast.Flush) error {
 			if server := s.session.server; server.accounts.Load() == nil && !(server.options.FlushEnablesAccounts && s.session.client.LoggedIn) {
 				continue
 			}
-			if err := s.session.locks.withCatalogLock(accountsLock, func() error { return s.session.server.loadAccounts(nil) }); err != nil {
+			if err := s.session.locks.useCatalog(accountsLock, mdl.SharedRead, func() error { return s.session.server.loadAccounts(nil) }); err != nil {
 				return err
 			}
 		case ast.FlushHosts:

@@ -211,18 +211,9 @@ func (s accountChange) writeGrantTables(change func(a *accounts.Accounts, by *ac
 	} else if len(changes) > 0 {
 		err := s.session.server.withInternalSession(func(own *Session) error {
 			own.variables.Timestamp = uint64(s.session.evalSession.Now.Unix()) // so that a slave stores the same time
-			for i := range changes {
-				if err := own.Run([]byte(changes[i].SQL()), results.Discard{}); err != nil {
-					return err
-				}
-				s.session.server.captureSystemWrite(changes[i].SQL())
-			}
-			return nil
+			return grantWriter{own}.apply(changes)
 		})
-		if err != nil {
-			return err
-		}
-		if err := s.session.server.loadAccounts(a); err != nil {
+		if err := firstError(err, s.session.server.loadAccounts(a)); err != nil { // the undo may have failed too
 			return err
 		}
 	}

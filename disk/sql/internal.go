@@ -19,6 +19,7 @@ func (s *Server) withInternalSession(do func(own *Session) error) error {
 		return err
 	}
 	defer own.Close()
+	own.locks.owner.SkipsQueue = true // see useCatalog
 	return do(own)
 }
 

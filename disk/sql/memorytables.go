@@ -1,9 +1,11 @@
 package sql
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 
+	"github.com/pandabeardb/panda/disk/datadir"
 	"github.com/pandabeardb/panda/disk/frm"
 	"github.com/pandabeardb/panda/disk/memory"
 )
@@ -76,12 +78,24 @@ func (s *Server) logEmptied(schema, name string) error {
 
 // logEmptiedMemoryTables tells slaves that the restart has emptied the MEMORY tables, except those that have an image.
 func (s *Server) logEmptiedMemoryTables(images map[string][]byte) error {
-	names, _ := s.tables.Dir.Tables("") // the call fails if the database has no tables
-	var err error
+	names, err := s.memoryTables()
 	for _, n := range names {
-		if t, failed := s.tables.Dir.Definition(n); failed == nil && isMemoryTable(t) && images[n.Path] == nil {
+		if images[n.Path] == nil {
 			err = errors.Join(err, s.logEmptied(n.Schema, n.Table))
 		}
 	}
 	return err
+}
+
+// memoryTables lists the MEMORY tables. It skips damaged definitions, and what the server may not read.
+func (s *Server) memoryTables() (found []datadir.Name, err error) {
+	names, err := s.tables.Dir.Tables("")
+	err = datadir.ReadFailure(err)
+	for _, n := range names {
+		t, failed := s.tables.Dir.Definition(n)
+		if err = cmp.Or(err, datadir.ReadFailure(failed)); failed == nil && isMemoryTable(t) {
+			found = append(found, n)
+		}
+	}
+	return found, err
 }

@@ -54,7 +54,10 @@ func (s *Server) Obstacles(databases []string) (map[string]string, error) {
 	}
 	for _, schema := range schemas {
 		o.inMemory = memoryUse{}
-		names, _ := s.tables.Dir.Tables(schema.Name) // the call fails if the database has no tables
+		names, err := s.tables.Dir.Tables(schema.Name)
+		if datadir.ReadFailure(err) != nil {
+			return nil, err
+		}
 		for i := 0; i < len(names) && !s.moves.state(schema.Name).HasLeft(); i++ {
 			if err := o.checkTable(names[i]); err != nil && !errno.IsNoSuchTable(err) {
 				o.note(schema.Name, fmt.Sprintf("%s cannot be read: %v", names[i], err))

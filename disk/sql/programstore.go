@@ -17,7 +17,7 @@ import (
 // hasSystemTable reports whether a table of the mysql schema exists, even if it cannot be read.
 func (s *Server) hasSystemTable(table string) bool {
 	_, err := s.tables.Dir.Find(mysqlSchema, table)
-	return err == nil
+	return !errors.Is(err, datadir.ErrNoTable) && !errors.Is(err, datadir.ErrNoTables)
 }
 
 func (s *Server) saveRoutine(r *programs.Routine) error {

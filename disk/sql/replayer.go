@@ -130,16 +130,19 @@ func (s *Server) NewReplayer(o ReplayOptions) (_ *Replayer, err error) {
 	if err == nil && o.Settings.SystemZone != nil {
 		h.systemZone, err = zoneOf(o.Settings.SystemZone)
 	}
+	var inMemory []datadir.Name
+	if err == nil {
+		inMemory, err = s.memoryTables()
+	}
 	if err == nil {
 		h.replicator, err = s.newReplicator(&replicatedConnections{}, nil, nil)
 	}
 	if err != nil {
 		return nil, err
 	}
-	names, _ := s.tables.Dir.Tables("") // the call fails if the database has no tables
-	for _, n := range names {
-		if t, err := s.tables.Dir.Definition(n); err == nil && isMemoryTable(t) && o.HadRows(t.Path) {
-			h.unknown[t.Path] = true
+	for _, n := range inMemory {
+		if o.HadRows(n.Path) {
+			h.unknown[n.Path] = true
 		}
 	}
 	h.replay = h

@@ -159,7 +159,9 @@ func (s *Session) withFence(schema, name string, lock func() error) error {
 	if !s.sendsSteps() || disk.IsAlterCopy(name) || rs.fenced[q.Fence] {
 		return lock()
 	}
-	if _, err := s.server.tables.ResolveName(schema, name); err != nil { // a table that does not exist has no readers
+	if exists, err := s.server.tables.Exists(schema, name); err != nil {
+		return err
+	} else if !exists { // it has no readers
 		return lock()
 	}
 	q.Wait = fenceWaitMax

@@ -262,8 +262,11 @@ func (r *Replica) settleMarks() error {
 // dropCreated undoes CREATE TABLE.
 func (r *Replica) dropCreated(in *binlog.Intent) error {
 	o := in.Objects[0]
-	if o.Digest != "" || r.server.tables.IsOrphan(o.Schema, o.Name) { // if an orphan table has the name, CREATE TABLE has failed
+	if o.Digest != "" {
 		return nil
+	}
+	if isOrphan, err := r.server.tables.IsOrphan(o.Schema, o.Name); err != nil || isOrphan { // if an orphan table has the name, CREATE TABLE has failed
+		return err
 	}
 	return r.server.RunInternal("SET foreign_key_checks = 0; DROP TABLE IF EXISTS " + frm.QuoteIdentifier(o.Schema) + "." + frm.QuoteIdentifier(o.Name))
 }

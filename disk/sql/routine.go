@@ -135,10 +135,13 @@ func (s schemaChange) dropPrograms(schema string) (err error) {
 		}
 	}
 	for _, r := range s.server.routines.List() {
-		if r.Schema == schema {
-			s.server.routines.Drop(r)
-			err = errors.Join(err, s.server.deleteRoutine(r))
+		if r.Schema != schema {
+			continue
 		}
+		if failed := s.server.deleteRoutine(r); failed != nil {
+			return errors.Join(err, failed)
+		}
+		s.server.routines.Drop(r)
 	}
 	return err
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/sql/accounts"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/mdl"
 	"github.com/pandabeardb/panda/disk/sql/planner"
@@ -185,12 +186,51 @@ func (l *tableLocks) withCatalogLock(lock string, change func() error) error {
 	return change()
 }
 
-// changeCatalog is withCatalogLock for a change that an internal session writes to the mysql schema. It waits for a
-// global read lock first, because the internal session cannot be killed and is invisible to deadlock detection.
+// tablesOfCatalogs lists the tables of the mysql schema that hold each catalog.
+var tablesOfCatalogs = map[string][]string{
+	accountsLock: append([]string{"user", "db", "host", "tables_priv", "columns_priv", "procs_priv", "proxies_priv"}, accounts.RoleTables...),
+	programsLock: {"proc", "event", "plugin"},
+}
+
+// useCatalog is withCatalogLock for a callback in which an internal session uses the catalog's tables in the given mode. That
+// session cannot be killed and is invisible to deadlock detection, so this session waits for the tables in its place.
+func (l *tableLocks) useCatalog(lock string, mode mdl.Mode, use func() error) error {
+	if err := l.checkCatalogUnlocked(lock, mode); err != nil {
+		return err
+	}
+	return l.withCatalogLock(lock, func() error {
+		if err := l.lockCatalogTables(lock, mode); err != nil {
+			return err
+		}
+		return use()
+	})
+}
+
+// checkCatalogUnlocked fails if the session's own LOCK TABLES would block an internal session on a catalog's table.
+func (l *tableLocks) checkCatalogUnlocked(lock string, mode mdl.Mode) error {
+	for _, table := range tablesOfCatalogs[lock] {
+		if known, readOnly := l.lockedTables.CheckAccess(mysqlSchema, table, "", mdl.SharedWrite, true); known && (readOnly == nil || mode.Writes()) {
+			return errno.New(errno.TableNotLocked, table)
+		}
+	}
+	return nil
+}
+
+// lockCatalogTables locks the tables of a catalog until the statement ends.
+func (l *tableLocks) lockCatalogTables(lock string, mode mdl.Mode) error {
+	for _, table := range tablesOfCatalogs[lock] {
+		if err := l.acquireForStatement(mysqlSchema+"."+table, mode); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// changeCatalog is useCatalog for a change. It also waits for a global read lock in place of the internal session.
 func (l *tableLocks) changeCatalog(lock string, change func() error) error {
 	l.releaseData() // SET may hold a data lock from reading the catalog's table
 	if err := l.beginWrite(); err != nil {
 		return err
 	}
-	return l.withCatalogLock(lock, change)
+	return l.useCatalog(lock, mdl.SharedWrite, change)
 }

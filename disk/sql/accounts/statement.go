@@ -28,6 +28,17 @@ func (c *Change) SQL() string {
 	return "INSERT INTO " + table + " SET " + joinAssignments(all, ", ") + " ON DUPLICATE KEY UPDATE " + joinAssignments(update, ", ")
 }
 
+// Conditions returns the SQL conditions of the rows that the change may affect: its key, and the new key if it renames a row.
+func (c *Change) Conditions() []string {
+	renamed := maps.Clone(c.Key)
+	for name := range c.Key {
+		if value, ok := c.Set[name]; ok {
+			renamed[name] = value
+		}
+	}
+	return slices.Compact([]string{joinAssignments(c.Key, " AND "), joinAssignments(renamed, " AND ")})
+}
+
 func joinAssignments(of map[string]string, between string) string {
 	var parts []string
 	for _, name := range slices.Sorted(maps.Keys(of)) {

@@ -62,6 +62,9 @@ type Owner struct {
 	// QueuesForWrites means that the owner lets a waiting global read lock go first. It must not be set for a session
 	// that works on behalf of another one, because the global read lock may be waiting for that other session.
 	QueuesForWrites bool
+	// SkipsQueue means that the owner's shared requests for tables wait only for granted locks. It is for a session that works
+	// on behalf of another one that holds the lock, because a queued request is waiting for that other session.
+	SkipsQueue bool
 	// FavorsDDL means that the owner lets a waiting change of a definition go first even within a transaction, and that its
 	// own DDL is the last choice for a deadlock's victim.
 	FavorsDDL bool
@@ -384,6 +387,9 @@ func (l *Manager) findDeadlock(h, at *Owner, seen map[*Owner]bool) bool {
 }
 
 func (l *Manager) canGrant(h *Owner, table string, mode Mode) bool {
+	if h.SkipsQueue && mode <= SharedWrite && table != GlobalKey && !strings.HasPrefix(table, DataPrefix) {
+		return l.isCompatible(h, table, mode)
+	}
 	if !l.isCompatible(h, table, mode) || l.queuesBehindFence(h, table) || l.queuesBehindDDL(h, table, mode) {
 		return false
 	}

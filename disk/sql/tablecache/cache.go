@@ -69,6 +69,15 @@ func (t *Cache) ResolveName(schema, name string) (datadir.Name, error) {
 	return found, err
 }
 
+// Exists reports whether a table or a view has a name.
+func (t *Cache) Exists(schema, name string) (bool, error) {
+	_, err := t.ResolveName(schema, name)
+	if errno.IsNoSuchTable(err) {
+		return false, nil
+	}
+	return err == nil, err
+}
+
 // Open returns the named table or view, loading it if necessary.
 func (t *Cache) Open(schema, name string) (*planner.Source, error) {
 	found, err := t.ResolveName(schema, name)
@@ -348,6 +357,8 @@ func (t *Cache) redefine(schema, name, path string, do func() error) error {
 func (t *Cache) Evict(schema, name string) {
 	if found, err := t.Dir.Find(schema, name); err == nil {
 		t.evict(found)
+	} else if !errors.Is(err, datadir.ErrNoTable) && !errors.Is(err, datadir.ErrNoTables) {
+		t.evict(datadir.Name{Schema: schema, Table: name, Path: datadir.PathOf(schema, name)})
 	}
 }
 

@@ -1,6 +1,7 @@
 package tablecache
 
 import (
+	"cmp"
 	"errors"
 
 	"github.com/pandabeardb/panda/disk"
@@ -17,10 +18,10 @@ func IsDamage(err error) bool {
 }
 
 // IsOrphan reports whether a name belongs to a datadir.Orphan. The result is valid only while the name is locked.
-func (t *Cache) IsOrphan(schema, name string) bool {
+func (t *Cache) IsOrphan(schema, name string) (bool, error) {
 	dir, ok := t.Dir.(*datadir.Dir)
-	if _, err := t.ResolveName(schema, name); !ok || !errno.IsNoSuchTable(err) {
-		return false
+	if exists, err := t.Exists(schema, name); !ok || exists || err != nil {
+		return false, err
 	}
 	return dir.IsOrphan(datadir.Name{Schema: schema, Table: name, Path: datadir.PathOf(schema, name)})
 }
@@ -41,7 +42,9 @@ func (t *Cache) OrphanNames(schema string) (names []string, err error) {
 	}
 	orphans, err := dir.Orphans(schema)
 	for _, o := range orphans {
-		if t.IsOrphan(schema, o.Table) {
+		if isOrphan, err := t.IsOrphan(schema, o.Table); err != nil {
+			return nil, err
+		} else if isOrphan {
 			names = append(names, o.Table)
 		}
 	}
@@ -53,14 +56,26 @@ func (t *Cache) OrphanNames(schema string) (names []string, err error) {
 func (t *Cache) OpenForDrop(schema, name string) (*planner.Source, error) {
 	s, err := t.Open(schema, name)
 	dir, ok := t.Dir.(*datadir.Dir)
-	if !ok || !IsDamage(err) && !(errno.IsNoSuchTable(err) && t.IsOrphan(schema, name)) {
+	found := datadir.Name{Schema: schema, Table: name, Path: datadir.PathOf(schema, name)}
+	switch {
+	case ok && IsDamage(err):
+		if resolved, err := t.ResolveName(schema, name); err == nil {
+			found = resolved
+		} else if !errno.IsNoSuchTable(err) {
+			return nil, err
+		}
+	case ok && errno.IsNoSuchTable(err):
+		if isOrphan, failed := t.IsOrphan(schema, name); !isOrphan {
+			return nil, cmp.Or(failed, err)
+		}
+	default:
 		return s, err
 	}
-	found, err := t.ResolveName(schema, name)
+	table, err := dir.InferTable(found)
 	if err != nil {
-		found = datadir.Name{Schema: schema, Table: name, Path: datadir.PathOf(schema, name)}
+		return nil, err
 	}
-	return &planner.Source{Schema: found.Schema, Name: found.Table, Table: dir.InferTable(found)}, nil
+	return &planner.Source{Schema: found.Schema, Name: found.Table, Table: table}, nil
 }
 
 // Drop removes the files of a table that OpenForDrop has returned. The caller must have exclusive use of the table.

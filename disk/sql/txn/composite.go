@@ -250,6 +250,14 @@ func (t *composite) release(from disk.Savepoint) {
 	t.positions = t.positions[:from]
 }
 
+// Flush writes the changes of non-transactional tables now, so that a failure is the statement's and not the commit's.
+func (t *composite) Flush() error {
+	if f, ok := t.onDisk.(datadir.Flusher); ok {
+		return f.Flush()
+	}
+	return nil
+}
+
 func (t *composite) commit() (err error) {
 	if t.diskWrites > 0 || t.carried.Source != nil {
 		if err = t.beforeCommit(); err != nil {
