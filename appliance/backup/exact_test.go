@@ -452,3 +452,25 @@ func TestNoServerStartsOnAKilledRestore(t *testing.T) {
 		t.Errorf("the restore cannot be repeated beside %v", entries)
 	}
 }
+
+// A database may be on a disk of its own, which a host can fail to mount.
+func TestAbsentDatabaseIsNotGivenUp(t *testing.T) {
+	t.Parallel()
+	s := startLogging(t, "--innodb-file-per-table")
+	must(t, os.Mkdir(s.at("disk"), 0o700), os.Symlink(s.at("disk"), s.at("data/d")))
+	s.Must("CREATE TABLE d.t (n INT PRIMARY KEY) ENGINE=InnoDB; INSERT INTO d.t VALUES (1), (2)")
+	awaitBackups(t, strconv.Itoa(s.Pid()))
+	must(t, os.Rename(s.at("disk"), s.at("away")))
+	wantRefusal(t, "mount its disk", "backup", s.at("backup"), "--pid", strconv.Itoa(s.Pid()))
+	s.Must("INSERT INTO d.t VALUES (3)")
+	s.Kill()
+	for range 2 { // a dangling link, and then an empty mount point
+		wantRefusal(t, "mount its disk", "mysqld", "--no-defaults", "--user=root", "--skip-networking", "--datadir="+s.at("data"))
+		must(t, os.MkdirAll(s.at("disk"), 0o700))
+	}
+	must(t, os.Remove(s.at("disk")), os.Rename(s.at("away"), s.at("disk")))
+	s.start()
+	if got := query(t, s.Conn, "SELECT COUNT(*) FROM d.t"); got != "3" {
+		t.Errorf("the table has %s rows", got)
+	}
+}

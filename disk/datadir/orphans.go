@@ -88,6 +88,26 @@ func (p *probe) listParts(schemas []Name, dictionary map[string]bool) (parts []s
 	return slices.Sorted(maps.Keys(found)), defined
 }
 
+// findUnmounted returns an error for each database whose disk seems to be absent. An empty folder counts only if
+// InnoDB's dictionary has tables there.
+func (d *Dir) findUnmounted(dictionary map[string]bool) (found []error) {
+	used := map[string]bool{}
+	for table := range dictionary {
+		used[path.Dir(table)] = true
+	}
+	entries, _ := d.disk.List(".") // the callers report a directory that cannot be listed
+	for _, e := range entries {
+		isLink := e.Mode()&fs.ModeSymlink != 0 && partName.MatchString(e.Name()) // a link to a log or a socket has a dot or a hyphen
+		if !isLink && !used[e.Name()] {
+			continue
+		}
+		if files, err := d.disk.List(e.Name()); isLink && errors.Is(err, fs.ErrNotExist) || used[e.Name()] && err == nil && len(files) == 0 {
+			found = append(found, fmt.Errorf("the database %s is empty or a link to nothing; mount its disk, or remove it from the data directory", e.Name()))
+		}
+	}
+	return found
+}
+
 // partsAt searches for the parts of one table. That takes as long as listing its database.
 func (p *probe) partsAt(table string) []string {
 	folder, _ := path.Split(table)
@@ -309,7 +329,7 @@ func (d *Dir) Audit(warn func(string)) {
 			warn(o.Error())
 		}
 	}
-	for _, err := range p.findUnlisted(schemas) {
+	for _, err := range append(d.findUnmounted(d.dictionary()), p.findUnlisted(schemas)...) {
 		warn(err.Error())
 	}
 	for _, s := range schemas {

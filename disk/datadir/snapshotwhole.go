@@ -31,7 +31,7 @@ type wholeCheck struct {
 
 	myisamBoot uint32
 	dictionary map[string]bool // Dir.dictionary at that moment
-	unlisted   []error         // probe.findUnlisted at that moment, or why it failed
+	unlisted   []error         // Dir.findUnmounted and probe.findUnlisted at that moment, or why they failed
 }
 
 // ExpectWhole makes CopyChecked fail with ErrIncomplete if tables lack files. CopyChecked then also fails on damage
@@ -41,6 +41,7 @@ func (d *Dir) ExpectWhole(s *Snapshot) {
 	p := probe{d, err}
 	s.whole = &wholeCheck{boot: d.boot(), myisamBoot: d.myisamBoot(), sizes: map[string]int64{}, innodb: map[string]bool{}, dictionary: d.dictionary(),
 		unlisted: p.findUnlisted(schemas)}
+	s.whole.unlisted = append(d.findUnmounted(s.whole.dictionary), s.whole.unlisted...)
 	if p.err != nil {
 		s.whole.unlisted = []error{p.err}
 	}

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"path"
 	"slices"
 	"strings"
 	"syscall"
@@ -90,6 +91,20 @@ func checkSkippedSpaces(folder dio.FS, names []string, skipped []uint32) error {
 		} else if !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
+		if database := path.Dir(table); isUnmounted(folder, database) {
+			return fmt.Errorf("%s is empty or a link to nothing, and the redo log has changes for %s; mount its disk, or remove %[1]s to give up the database", database, table)
+		}
 	}
 	return err
+}
+
+// isUnmounted reports whether a database's folder looks as it does while its disk is absent: it is a dangling link, or
+// empty.
+func isUnmounted(folder dio.FS, database string) bool {
+	files, err := folder.List(database)
+	if errors.Is(err, fs.ErrNotExist) {
+		entries, _ := folder.List(".")
+		return slices.ContainsFunc(entries, func(e fs.FileInfo) bool { return e.Name() == database })
+	}
+	return err == nil && len(files) == 0
 }
