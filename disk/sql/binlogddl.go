@@ -331,7 +331,7 @@ func (l *sessionLog) describeCatalog(d *loggedDDL, catalog, first string, object
 			err = locks.manager.Acquire(&locks.owner, catalog, mdl.Exclusive, &d.held)
 		}
 		if err == nil {
-			err = locks.lockCatalogTables(catalog, mdl.SharedWrite)
+			err = locks.lockCatalogTables(mdl.SharedWrite, catalog)
 		}
 		if err != nil {
 			return err

@@ -194,6 +194,9 @@ func (s schemaChange) dropSchema(q *ast.DropSchema, out Output) error {
 			return firstError(err, errno.New(errno.RowIsReferenced))
 		}
 	}
+	if err := s.lockProgramsOf(q.Name); err != nil {
+		return err
+	}
 	for _, name := range names {
 		drop := s.dropTable
 		switch source, err := s.lockForRemoval(q.Name, name); {
@@ -210,7 +213,7 @@ func (s schemaChange) dropSchema(q *ast.DropSchema, out Output) error {
 	if dir, ok := s.server.tables.Dir.(*datadir.Dir); ok && len(dir.StrayFiles(q.Name)) > 0 { // no logged statement could describe the loss of only the programs
 		return notEmpty
 	}
-	err = s.locks.changeCatalog(programsLock, func() error {
+	err = s.withProgramsOf(q.Name, func() error {
 		if err := s.noteStep(definitionStep{Action: stepDropPrograms, Schema: q.Name}, s.dropPrograms(q.Name)); err != nil {
 			return err
 		}

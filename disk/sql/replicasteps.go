@@ -230,7 +230,7 @@ func (f *follower) applyStep(step *definitionStep) error {
 		}
 		return err
 	case stepDropPrograms:
-		return f.session.locks.changeCatalog(programsLock, func() error { return f.session.schemaChange().dropPrograms(schema) })
+		return f.session.schemaChange().withProgramsOf(schema, func() error { return f.session.schemaChange().dropPrograms(schema) })
 	case stepDropSchema:
 		return f.dropEmptiedSchema(schema)
 	case stepCreate:

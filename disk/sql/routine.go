@@ -3,6 +3,7 @@ package sql
 import (
 	"errors"
 	"math"
+	"slices"
 
 	"github.com/pandabeardb/panda/disk/sql/accounts"
 	"github.com/pandabeardb/panda/disk/sql/ast"
@@ -64,6 +65,9 @@ func (s schemaChange) createRoutine(q *ast.CreateRoutine) error {
 	if q.Function && expressions.IsBuiltin(q.Name) {
 		s.warn("Note", errno.New(errno.NativeFctNameCollision, q.Name))
 	}
+	if err := s.lockRoutineGrants(); err != nil {
+		return err
+	}
 	if err := s.server.saveRoutine(made); err != nil {
 		return err
 	}
@@ -76,6 +80,36 @@ func (s schemaChange) createRoutine(q *ast.CreateRoutine) error {
 			return grantToDefiner(a, *by, made)
 		}
 		return a.GrantToCreator(by, made.Schema, made.Name, made.Function)
+	})
+}
+
+// lockRoutineGrants locks the grant tables if creating or dropping a routine changes them.
+func (s schemaChange) lockRoutineGrants() error {
+	if !s.grantsAutomatically() {
+		return nil
+	}
+	return s.locks.holdCatalogs(programsLock, accountsLock)
+}
+
+// lockProgramsOf locks the tables of the stored programs if a database has any.
+func (s schemaChange) lockProgramsOf(schema string) error {
+	if !slices.ContainsFunc(s.server.events.List(), func(d *programs.EventDefinition) bool { return d.Schema == schema }) &&
+		!slices.ContainsFunc(s.server.routines.List(), func(r *programs.Routine) bool { return r.Schema == schema }) {
+		return nil
+	}
+	return s.locks.holdCatalogs(programsLock)
+}
+
+// withProgramsOf is changeCatalog for a callback that changes only the programs of one database, if it has any.
+func (s schemaChange) withProgramsOf(schema string, change func() error) error {
+	if err := s.locks.beginWrite(); err != nil {
+		return err
+	}
+	return s.locks.withCatalogLock(programsLock, func() error {
+		if err := s.lockProgramsOf(schema); err != nil {
+			return err
+		}
+		return change()
 	})
 }
 
@@ -103,6 +137,9 @@ func (s schemaChange) dropRoutine(q *ast.DropRoutine) error {
 		return s.noteOrError(q.IfExists, errno.New(errno.SpDoesNotExist, programs.KindOf(q.Function), schema+"."+q.Name))
 	}
 	if err := s.checkOwner(programs.SplitDefiner(r.Definer)); err != nil {
+		return err
+	}
+	if err := s.lockRoutineGrants(); err != nil {
 		return err
 	}
 	if err := s.server.deleteRoutine(r); err != nil {

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/pandabeardb/panda/disk"
-	"github.com/pandabeardb/panda/disk/sql/accounts"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/mdl"
 	"github.com/pandabeardb/panda/disk/sql/planner"
@@ -167,70 +166,4 @@ func (l *tableLocks) lockSchema(schema string, mode mdl.Mode) error {
 		return err
 	}
 	return l.acquireSchema(schema, mode)
-}
-
-// Names of the locks that serialize changes of the server's catalogs. They contain no dot, unlike the names of tables.
-const (
-	accountsLock = "accounts"
-	programsLock = "routines and events"
-)
-
-// withCatalogLock changes a catalog, and prevents other sessions from changing it at the same time. It uses a metadata
-// lock, so KILL ends the wait and deadlocks are detected.
-func (l *tableLocks) withCatalogLock(lock string, change func() error) error {
-	var held []string
-	if err := l.manager.Acquire(&l.owner, lock, mdl.Exclusive, &held); err != nil {
-		return err
-	}
-	defer l.manager.Release(&l.owner, &held)
-	return change()
-}
-
-// tablesOfCatalogs lists the tables of the mysql schema that hold each catalog.
-var tablesOfCatalogs = map[string][]string{
-	accountsLock: append([]string{"user", "db", "host", "tables_priv", "columns_priv", "procs_priv", "proxies_priv"}, accounts.RoleTables...),
-	programsLock: {"proc", "event", "plugin"},
-}
-
-// useCatalog is withCatalogLock for a callback in which an internal session uses the catalog's tables in the given mode. That
-// session cannot be killed and is invisible to deadlock detection, so this session waits for the tables in its place.
-func (l *tableLocks) useCatalog(lock string, mode mdl.Mode, use func() error) error {
-	if err := l.checkCatalogUnlocked(lock, mode); err != nil {
-		return err
-	}
-	return l.withCatalogLock(lock, func() error {
-		if err := l.lockCatalogTables(lock, mode); err != nil {
-			return err
-		}
-		return use()
-	})
-}
-
-// checkCatalogUnlocked fails if the session's own LOCK TABLES would block an internal session on a catalog's table.
-func (l *tableLocks) checkCatalogUnlocked(lock string, mode mdl.Mode) error {
-	for _, table := range tablesOfCatalogs[lock] {
-		if known, readOnly := l.lockedTables.CheckAccess(mysqlSchema, table, "", mdl.SharedWrite, true); known && (readOnly == nil || mode.Writes()) {
-			return errno.New(errno.TableNotLocked, table)
-		}
-	}
-	return nil
-}
-
-// lockCatalogTables locks the tables of a catalog until the statement ends.
-func (l *tableLocks) lockCatalogTables(lock string, mode mdl.Mode) error {
-	for _, table := range tablesOfCatalogs[lock] {
-		if err := l.acquireForStatement(mysqlSchema+"."+table, mode); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// changeCatalog is useCatalog for a change. It also waits for a global read lock in place of the internal session.
-func (l *tableLocks) changeCatalog(lock string, change func() error) error {
-	l.releaseData() // SET may hold a data lock from reading the catalog's table
-	if err := l.beginWrite(); err != nil {
-		return err
-	}
-	return l.useCatalog(lock, mdl.SharedWrite, change)
 }

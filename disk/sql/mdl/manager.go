@@ -174,6 +174,25 @@ func (l *Manager) Acquire(h *Owner, table string, mode Mode, holds *[]string) er
 	return nil
 }
 
+// TryAcquire is like Acquire, but returns false instead of waiting. The mode must be at most SharedWrite.
+func (l *Manager) TryAcquire(h *Owner, table string, mode Mode, holds *[]string) bool {
+	if l.acquirePrivately(h, table, mode, holds) {
+		return true
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.publish(h, func(string) bool { return true })
+	if l.heldMode(h, table) >= mode {
+		return true
+	}
+	if !l.canGrant(h, table, mode) {
+		return false
+	}
+	l.grant(h, table, mode)
+	*holds = append(*holds, table)
+	return true
+}
+
 // waitUntilGrantable waits until a requested lock conflicts with no other lock. Manager.mu is held, except while
 // waiting.
 func (l *Manager) waitUntilGrantable(h *Owner, table string, mode Mode) error {

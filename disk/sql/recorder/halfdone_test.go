@@ -1,7 +1,9 @@
 package recorder_test
 
 import (
+	"errors"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 
@@ -137,6 +139,29 @@ func TestCatalogStatementsAndTableLocks(t *testing.T) {
 	expectError(t, run(other, "DROP USER u"), errno.LockWaitTimeout)
 	must(t, c, "UNLOCK TABLES")
 	must(t, other, "DROP USER u")
+}
+
+// mysqldump locks the tables of the mysql schema in alphabetical order.
+func TestCatalogStatementsBesideADump(t *testing.T) {
+	s := startWithAccounts(t, newerFolder(t))
+	c, dump := connect(t, s.Server, "test"), connect(t, s.Server, "test")
+	must(t, c, "CREATE USER u; CREATE DATABASE plain; CREATE TABLE plain.t (a INT)")
+	const lock = "LOCK TABLES mysql.db READ, mysql.event READ, mysql.plugin READ, mysql.proc READ, mysql.tables_priv READ, mysql.user READ"
+	must(t, dump, lock)
+	must(t, c, "DROP DATABASE plain")
+	var dumping sync.WaitGroup
+	dumping.Go(func() {
+		for range 300 {
+			if err := errors.Join(run(dump, "UNLOCK TABLES"), run(dump, lock)); err != nil {
+				t.Error(err)
+			}
+		}
+		run(dump, "UNLOCK TABLES")
+	})
+	for range 30 {
+		must(t, c, "CREATE PROCEDURE p() DO 1; GRANT SELECT ON test.* TO u; DROP PROCEDURE p; REVOKE SELECT ON test.* FROM u")
+	}
+	dumping.Wait()
 }
 
 func TestFailedAccountStatementIsUndone(t *testing.T) {
