@@ -1,5 +1,17 @@
 package slab
 
+import "time"
+
+// stepBackHold is longer than a turn or a tick.
+const stepBackHold = 3 * time.Second
+
+// BeforeStepBack suspends the removal of expired items for a moment. A turn or a tick that still has the old time would
+// take new items for expired ones.
+func (s *Store) BeforeStepBack() {
+	s.stepsBack.Add(1)
+	time.AfterFunc(stepBackHold, func() { s.stepsBack.Add(-1) })
+}
+
 // StepClock tells the store that the times which it receives have jumped, because the system clock was set. Expiry
 // follows the step. The access clock does not, so idle times and the order of eviction are preserved; only the items
 // that a running command or tick touches meanwhile get a wrong access time.

@@ -3,6 +3,8 @@ package slab
 import (
 	"fmt"
 	"testing"
+	"testing/synctest"
+	"time"
 )
 
 // isStored reports whether a key has an item, even an expired one.
@@ -51,6 +53,7 @@ func TestExpiredItemsAwaitTheirOwner(t *testing.T) {
 			t.Errorf("%s: the owned item is stored: %v, the replicated one: %v", name, isStored(h, "owned"), isStored(h, "replicated"))
 		}
 		ownerMS++
+		s.nowMS.Store(lateMS)
 		if remove(h); isStored(h, "replicated") {
 			t.Errorf("%s: the item stays after it has expired on its owner", name)
 		}
@@ -134,5 +137,32 @@ func TestExpiredItemsAreEvictedBeforeLiveOnes(t *testing.T) {
 	}
 	if stats := s.Stats(); stats.Evictions > 0 || stats.Reclaimed == 0 {
 		t.Errorf("%d items were evicted as live ones, and %d reclaimed", stats.Evictions, stats.Reclaimed)
+	}
+}
+
+func TestOldTimesRemoveNothingAfterAStepBack(t *testing.T) {
+	const endMS, oldMS = testStartMS + 600_000, testStartMS + 3600_000
+	synctest.Test(t, func(t *testing.T) {
+		s := newStore(t, Config{LimitBytes: 8 << 20, Loops: 1})
+		h := s.Handle(0)
+		s.BeforeStepBack()
+		set(t, h, "new", []byte("v"), Spec{ExpiresAtMS: endMS})
+		if tickRound(h, oldMS); get(h, "new", oldMS) != nil || get(h, "new", testStartMS) == nil {
+			t.Error("a loop with the old time has removed a new item")
+		}
+		for tick := time.Tick(time.Second); s.stepsBack.Load() > 0; {
+			<-tick
+		}
+		if tickRound(h, oldMS); isStored(h, "new") {
+			t.Error("expired items are still kept")
+		}
+	})
+
+	s := newStore(t, Config{LimitBytes: 8 << 20, Loops: 1})
+	h := s.Handle(0)
+	s.UseOwnerClocks(func(uint16) int64 { return testStartMS })
+	set(t, h, "new", []byte("v"), Spec{ExpiresAtMS: testStartMS - 3000_000})
+	if tickRound(h, testStartMS); !isStored(h, "new") {
+		t.Error("a replica has removed a new item by its owner's old time")
 	}
 }

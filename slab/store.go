@@ -103,6 +103,7 @@ type Store struct {
 	reportEnd  atomic.Pointer[func(Item, Kind)] // see ReportEnds
 	selecting  sync.Mutex                       // held to change loggedKinds, emittedKinds and observer
 	hasObjects atomic.Bool                      // the saved data includes containers
+	stepsBack  atomic.Int32                     // see BeforeStepBack
 	keepsEnded atomic.Bool                      // see KeepEnded
 	recovers   atomic.Bool                      // see SetRecovering
 	oldPeers   atomic.Bool                      // see SetOldPeers
