@@ -310,8 +310,7 @@ func (r *trial) check(closing ...*shop) {
 }
 
 func (r *trial) checkShops(closing []*shop) {
-	r.writing.Lock()
-	defer r.writing.Unlock()
+	defer r.pauseClients()()
 	for _, s := range r.shops {
 		for _, n := range r.c.Nodes {
 			var contents facts
