@@ -92,11 +92,24 @@ func (c *conn) query(p []byte) error {
 	if len(p) > 0 && p[len(p)-1] == 0 {
 		p = p[:len(p)-1]
 	}
+	if isShutdown(p) {
+		if err := c.session.Shutdown(); err != nil {
+			return err
+		}
+		return c.acknowledge()
+	}
 	if c.client.LocalFiles && mayLoadFile(p, c.client.MultiStatements) {
 		p = bytes.Clone(p) // the packets of a LOAD DATA LOCAL file reuse the input buffer
 	}
 	defer c.endReply()
 	return c.session.Run(p, c.beginReply(false))
+}
+
+// isShutdown reports whether a query is the statement that replaces COM_SHUTDOWN in clients since MySQL 5.7. It concerns
+// the node that the client is connected to, so it does not go to the session's shard.
+func isShutdown(text []byte) bool {
+	const lengthMax = 16
+	return len(text) <= lengthMax && bytes.EqualFold(bytes.Trim(text, " \t\r\n;"), []byte("shutdown"))
 }
 
 // mayLoadFile reports whether a query may contain LOAD DATA or LOAD XML. Most queries are ruled out by their first

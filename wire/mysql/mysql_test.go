@@ -332,3 +332,12 @@ func TestIdleAfterLogin(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestShutdownStatement(t *testing.T) {
+	c := mustConnect(t, serve(t, newEngine()), "")
+	for _, text := range []string{"shutdown", "SHUTDOWN;\n"} {
+		if _, err := query(t, c, text); err == nil || !strings.Contains(err.Error(), "SHUTDOWN privilege") {
+			t.Errorf("%q does not reach Session.Shutdown: %v", text, err)
+		}
+	}
+}
