@@ -7,6 +7,7 @@ import (
 	"runtime/debug"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"github.com/cloudwego/netpoll"
@@ -46,6 +47,11 @@ func (s *Server) Listen(l net.Listener) error {
 	polled, err := netpoll.ConvertListener(l)
 	if err != nil {
 		return err
+	}
+	if l.Addr().Network() == "tcp" { // accepted sockets inherit it, so a client whose host has vanished loses its locks
+		if err := syscall.SetsockoptInt(polled.Fd(), syscall.SOL_SOCKET, syscall.SO_KEEPALIVE, 1); err != nil {
+			return os.NewSyscallError("setsockopt", err)
+		}
 	}
 	loop, err := netpoll.NewEventLoop(s.request, netpoll.WithOnPrepare(s.prepare), netpoll.WithOnConnect(s.connect))
 	if err != nil {

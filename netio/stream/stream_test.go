@@ -14,6 +14,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"syscall"
 	"testing"
 	"time"
 )
@@ -204,4 +205,19 @@ func TestTLS(t *testing.T) {
 	long := bytes.Repeat([]byte("abcde"), 20000)
 	go secret.Write(long)
 	expect(t, secret, string(bytes.ToUpper(long)))
+}
+
+func TestSilentClientsAreProbed(t *testing.T) {
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	server := NewServer(nil)
+	if err := server.Listen(l); err != nil {
+		t.Fatal(err)
+	}
+	defer server.Close()
+	if on, err := syscall.GetsockoptInt(server.Descriptors()[0], syscall.SOL_SOCKET, syscall.SO_KEEPALIVE); on == 0 {
+		t.Errorf("SO_KEEPALIVE is off: %v", err)
+	}
 }
