@@ -204,7 +204,7 @@ func TestImportNoticesMemcacheFlush(t *testing.T) {
 	testenv.Await(t, "the dump", func() bool { return p.Following.Load() || len(done) > 0 })
 	exchange(t, dial(t, n.Addrs()[0]), "flush_all\r\nset x 0 0 1\r\nv\r\nset y 0 0 1\r\nv\r\n", "OK\r\nSTORED\r\nSTORED\r\n") // as many keys as before
 	stop()
-	if err := <-done; err != nil || p.Missing.Load() != 2 {
+	if err := <-done; err != nil || p.Missing.Load() != 2 || p.MayBeDeleted.Load() {
 		t.Errorf("%d keys are missing: %v", p.Missing.Load(), err)
 	}
 }

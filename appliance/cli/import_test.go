@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/pandabeardb/panda/appliance/migration"
 	"github.com/pandabeardb/panda/appliance/warmup"
 )
 
@@ -180,5 +181,20 @@ func TestDisplay(t *testing.T) {
 	newDisplay(&p, &bar, true).step()
 	if !strings.Contains(bar.String(), "importing  99%") || !strings.Contains(bar.String(), "(300/301") || strings.Contains(bar.String(), "\n") {
 		t.Errorf("the bar is %q", bar.String())
+	}
+}
+
+func TestMissingKeysDoNotLeadToAFlush(t *testing.T) {
+	for mayBeDeleted, want := range map[bool]int{true: 0, false: exitPartly} {
+		var p migration.Progress
+		p.Syncing.Store(true)
+		p.Complete.Store(true)
+		p.Missing.Store(7)
+		p.MayBeDeleted.Store(mayBeDeleted)
+		var out strings.Builder
+		code := new(redisImport).summarize(&p, nil, 0, &out, &out)
+		if printed := out.String(); code != want || !strings.Contains(printed, " 7 ") || strings.Contains(printed, "FLUSHALL") {
+			t.Errorf("exit code %d, and\n%s", code, printed)
+		}
 	}
 }

@@ -29,7 +29,7 @@ type redisImport struct {
 const redisTarget = "redis://127.0.0.1:6379"
 
 const repeatAdvice = "To repeat the import, remove the cause and empty the target with FLUSHALL. " +
-	"Do so only if the source still has all data, and the target has no other keys: FLUSHALL also erases shared memcache items"
+	"Do so only if the source still has all data, the target has no other keys, and no client has written to it: FLUSHALL also erases shared memcache items"
 
 // sourceWatch is long enough to notice an application that was not stopped.
 const sourceWatch = time.Second
@@ -162,7 +162,12 @@ func (r *redisImport) summarize(p *migration.Progress, err error, took time.Dura
 		fmt.Fprintf(stdout, "%12d  keys evicted by the target meanwhile, for lack of memory\n", n)
 		code = exitPartly
 	}
-	if n := p.Missing.Load(); n > 0 && code == config.ExitOK {
+	switch n := p.Missing.Load(); {
+	case n == 0 || code != config.ExitOK:
+	case p.MayBeDeleted.Load():
+		fmt.Fprintf(stderr, "panda: WARNING: the target lacks %d or more of the source's keys. It reports no eviction, flush or restart, so its own clients "+
+			"have probably deleted them. If no client has moved yet, compare the two servers before any does\n", n)
+	default:
 		fmt.Fprintf(stdout, "%12d  or more of the source's keys are missing: evicted, flushed or lost, unless the target's clients have deleted them\n", n)
 		code = exitPartly
 	}
@@ -174,7 +179,8 @@ func (r *redisImport) summarize(p *migration.Progress, err error, took time.Dura
 		fmt.Fprintf(stderr, "panda: import failed: %v\n", err)
 		code = config.ExitFailure
 	}
-	if p.Syncing.Load() && !p.Complete.Load() || p.Refused.Load()+p.Evicted.Load()+p.Missing.Load() > 0 {
+	isInconclusive := errors.Is(err, migration.ErrUncounted) || errors.Is(err, migration.ErrResharded) // a flush could erase a good copy
+	if p.Syncing.Load() && !p.Complete.Load() && !isInconclusive || p.Refused.Load()+p.Evicted.Load() > 0 {
 		fmt.Fprintln(stderr, "panda: the copy may be incomplete.", repeatAdvice)
 		if errors.Is(err, migration.ErrLastChanges) && p.Refused.Load() == 0 {
 			fmt.Fprintf(stderr, "panda: the target has the changes that the source sent before %s\n", time.UnixMilli(p.HeardMS.Load()).Format(time.DateTime))

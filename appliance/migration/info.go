@@ -73,10 +73,13 @@ func (f infoFields) part(name, part string) int64 {
 }
 
 // keys returns the number of keys in all databases.
-func (f infoFields) keys() (n int64) {
+func (f infoFields) keys() int64 { return f.sumOfDatabases("keys") }
+
+// sumOfDatabases adds up one part of the fields db0, db1 and so on.
+func (f infoFields) sumOfDatabases(part string) (n int64) {
 	for name := range f {
 		if strings.HasPrefix(name, "db") {
-			n += f.part(name, "keys")
+			n += f.part(name, part)
 		}
 	}
 	return n

@@ -48,6 +48,7 @@ type Progress struct {
 	First        atomic.Pointer[string] // the target's first error
 	Evicted      atomic.Int64           // keys that the target has evicted meanwhile; set at the end
 	Missing      atomic.Int64           // keys that the target lacks, as far as that can be counted; set at the end
+	MayBeDeleted atomic.Bool            // set at the end: deletions by the target's own clients would explain Missing
 	LeftOut      atomic.Int64           // keys that were skipped because their values have a module's type
 }
 
@@ -152,7 +153,8 @@ type migration struct {
 	oldKeys           keySet       // keys that the target had before the import and that the source has not replaced
 	hasUnlistedKeys   bool         // the target has refused to list its keys for oldKeys
 	hasSwappedOldKeys bool         // a SWAPDB has moved some of oldKeys
-	sourceSlots       *string      // nil unless the source of an import is a cluster node
+	sourceSlots       *string      // nil unless the source of an import is a cluster node that lists its slots
+	mayBeClusterNode  bool         // the source of an import is a cluster node, or has not answered INFO
 	watch             *targetWatch // nil for a replica
 	claim             *link        // see claimSource; may be nil
 	sample            sample
@@ -445,7 +447,7 @@ func (m *migration) apply(args [][]byte) error {
 		m.pingOffset.Store(m.source.applied.Load())
 		return m.ping()
 	case "RESTORE-ASKING": // sent by MIGRATE on a cluster node, to any server
-		if m.sourceSlots != nil {
+		if m.mayBeClusterNode {
 			return ErrResharded
 		}
 		name = "RESTORE"

@@ -1,6 +1,7 @@
 package migration
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -40,13 +41,17 @@ func (e *Endpoint) slots() (string, error) {
 	return slotsByID[own], nil
 }
 
-// noteSlots records the slots of a source that is a cluster node.
+// noteSlots records the slots of a source that is a cluster node. If the source does not list them, only a key that
+// migrates to it reveals a resharding.
 func (m *migration) noteSlots() error {
-	slots, err := m.config.Source.slots()
-	if err != nil {
-		return fmt.Errorf("the source's slots cannot be confirmed: %w", err)
+	switch slots, err := m.config.Source.slots(); {
+	case errors.Is(err, ErrResharded):
+		return err
+	case err != nil:
+		m.config.Note(fmt.Sprintf("WARNING: the source does not list its slots (%v), so the import notices a resharding only if a key moves to this node", err))
+	default:
+		m.sourceSlots = &slots
 	}
-	m.sourceSlots = &slots
 	return nil
 }
 

@@ -37,6 +37,45 @@ func TestReshardingFailsTheImport(t *testing.T) {
 	check("a slot begins to leave", ErrResharded, func() { run(own, "CLUSTER SETSLOT 1 MIGRATING "+otherID) })
 	check("a slot is leaving at the start", ErrResharded, func() { run(own, "CLUSTER SETSLOT 1 STABLE") })
 	check("a slot has left", ErrResharded, func() { run(own, "CLUSTER SETSLOT 1 NODE "+otherID) })
+	for _, rule := range []string{"-cluster|nodes", "-info"} {
+		run(own, "ACL SETUSER default "+rule, "CONFIG SET repl-ping-replica-period 1", "DEL moved")
+		check("no resharding with "+rule, nil, func() {})
+		check("a key arrives with "+rule, ErrResharded, func() { own.Call("RESTORE-ASKING", "moved", "0", string(own.Value("DUMP", "k").Text)) })
+	}
+}
+
+func TestTargetThatGainsAMaster(t *testing.T) {
+	testenv.LongOnly(t)
+	var nodes [2]*redistest.Client
+	var port, bus, id [2]string
+	for i := range nodes {
+		port[i], bus[i] = ports.Free(t), ports.Free(t)
+		nodes[i] = redistest.Start(t, "--cluster-enabled", "yes", "--bind", "127.0.0.1", "--port", port[i], "--cluster-port", bus[i]).Dial()
+		id[i] = string(nodes[i].Value("CLUSTER", "MYID").Text)
+	}
+	run(nodes[0], "CLUSTER ADDSLOTSRANGE 0 16383", "CLUSTER MEET 127.0.0.1 "+port[1]+" "+bus[1])
+	for _, node := range nodes {
+		testenv.Await(t, "the cluster", func() bool {
+			info := string(node.Call("CLUSTER", "INFO"))
+			return strings.Contains(info, "cluster_state:ok") && strings.Contains(info, "cluster_known_nodes:2")
+		})
+	}
+	r := newRig(t)
+	run(r.sourceClient, "MSET {a}1 v {a}2 v k v", "EXPIRE {a}1 1000")
+	c := r.config(t)
+	c.Target = Endpoint{Network: "tcp", Address: "127.0.0.1:" + port[0]}
+	var p Progress
+	err := importAround(c, &p, func() {
+		setSlot := "CLUSTER SETSLOT " + string(nodes[0].Value("CLUSTER", "KEYSLOT", "a").Text)
+		run(nodes[1], setSlot+" IMPORTING "+id[0])
+		run(nodes[0], setSlot+" MIGRATING "+id[1], "MIGRATE 127.0.0.1 "+port[1]+" {a}1 0 5000", "MIGRATE 127.0.0.1 "+port[1]+" {a}2 0 5000")
+		run(nodes[1], setSlot+" NODE "+id[1])
+		run(nodes[0], setSlot+" NODE "+id[1])
+	})
+	ttl, _ := strconv.Atoi(string(nodes[1].Value("TTL", "{a}1").Text))
+	if err != nil || p.Missing.Load() != 0 || ttl <= 0 || ttl > 1000 {
+		t.Errorf("%d keys are missing, and a moved one has the TTL %d: %v", p.Missing.Load(), ttl, err)
+	}
 }
 
 // A cluster node sends RESTORE-ASKING even if it migrates a key to a single server.

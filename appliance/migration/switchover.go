@@ -17,9 +17,10 @@ import (
 
 // switchover is the moment at which an import asked for the source's last changes.
 type switchover struct {
-	pingOffset atomic.Int64 // the offset at which the last PING ends
-	askedAt    time.Time
-	lastInfo   infoFields // the source's INFO at that moment; nil if the source did not answer
+	pingOffset  atomic.Int64 // the offset at which the last PING ends
+	askedAt     time.Time
+	lastInfo    infoFields // the source's INFO at that moment; nil if the source did not answer
+	hasLostKeys bool       // see noteMissing
 	// Without INFO, only the source's commands show that its clients still write.
 	isWatching, hasLateWrite atomic.Bool
 }
@@ -46,9 +47,13 @@ func (m *migration) prepareImport(ctx context.Context) error {
 	m.postpones, m.watch = true, watchTarget(m.target)
 	_, isCluster := m.target.(*clusterTarget)
 	m.splits = isCluster || c.Target.mayHaveOtherOwners(m.watch.before[0])
+	m.mayBeClusterNode = err != nil || info["cluster_enabled"] == "1"
+	refusesInfo := errors.Is(err, errRefused) && !errors.Is(err, errLogin)
 	switch {
-	case errors.Is(err, errRefused) && !errors.Is(err, errLogin) && c.Pause > 0:
+	case refusesInfo && c.Pause > 0:
 		return fmt.Errorf("%w: --pause needs INFO: %w", ErrSource, err)
+	case refusesInfo:
+		c.Note("the source refuses INFO. If it is a node of a Redis Cluster, import each master, and move no slots until the last import has ended")
 	case info["run_id"] != "" && info["run_id"] == m.watch.before[0]["run_id"]:
 		return ErrSameServer
 	case info.isReplica() && c.Pause > 0:
@@ -201,6 +206,7 @@ func (m *migration) awaitQuietPing() (hasArrived func() bool) {
 func (m *migration) endImport(err error) error {
 	if err == nil {
 		err = m.watch.finish(m.progress, m.checked) // check while expiry is still postponed
+		m.noteMissing(m.progress.Missing.Load(), int64(len(m.sample)))
 	}
 	if err == nil {
 		err = m.checkSlots()
@@ -217,7 +223,7 @@ func (m *migration) endImport(err error) error {
 
 // checkSource fails if the source has taken writes since its last changes were received.
 func (m *migration) checkSource() error {
-	c, p := m.config, m.progress
+	c := m.config
 	errWriters := fmt.Errorf("%w: clients still write to it; stop them first, use --pause, or use --once to copy a source that stays in use", ErrLastChanges)
 	switch {
 	case m.hasLateWrite.Load():
@@ -242,11 +248,7 @@ func (m *migration) checkSource() error {
 			return err
 		}
 	default:
-		copied := m.watch.keys
-		if m.watch.mayMissEvictions() { // otherwise old keys could hide evicted ones in the count
-			copied -= int64(m.oldKeys.len())
-		}
-		p.Missing.Store(max(p.Missing.Load(), info.keys()-p.LeftOut.Load()-copied))
+		m.compareCounts(info)
 	}
 	if c.Pause > 0 && left > 0 {
 		c.Note(fmt.Sprintf("the source takes writes again in %v", left.Round(100*time.Millisecond)))
@@ -254,6 +256,33 @@ func (m *migration) checkSource() error {
 		c.Note("the pause is over: the source has accepted no writes so far, but later writes will not reach the target")
 	}
 	return nil
+}
+
+// compareCounts compares the target's number of keys with that in the source's INFO.
+func (m *migration) compareCounts(source infoFields) {
+	copied := m.watch.keys
+	if m.watch.mayMissEvictions() { // otherwise old keys could hide evicted ones in the count
+		copied -= int64(m.oldKeys.len())
+	}
+	keys := source.keys() - m.progress.LeftOut.Load()
+	if expiring := source.sumOfDatabases("expires"); source.isPanda() && expiring > 0 && keys > copied {
+		m.config.Note(fmt.Sprintf("WARNING: the source counts %s more than the target. That need not be a loss: it counts expired keys until it reclaims them, but does not send them",
+			keyCount(keys-copied)))
+		keys -= expiring
+	}
+	m.noteMissing(keys-copied, keys)
+}
+
+// noteMissing records that the target lacks some of the keys that a check has examined. Clients that have moved to the
+// target may have deleted them. They count as lost only if they are the majority, or if evictions cannot be ruled out.
+func (m *migration) noteMissing(missing, examined int64) {
+	if missing <= 0 {
+		return
+	}
+	p := m.progress
+	m.hasLostKeys = m.hasLostKeys || missing > max(1, examined/2) || m.watch.mayMissEvictions()
+	p.Missing.Store(max(p.Missing.Load(), missing))
+	p.MayBeDeleted.Store(!m.hasLostKeys)
 }
 
 // cannotCount returns an error if evictions on the target could only be detected by comparing key counts, and the

@@ -216,3 +216,34 @@ func TestSecondImportOfASource(t *testing.T) {
 		t.Errorf("after a flush: %v", err)
 	}
 }
+
+func TestOnlyTheLossOfMostKeysIsConclusive(t *testing.T) {
+	r := newRig(t)
+	run(r.sourceClient, "MSET a v b v c v d v")
+	for deletion, want := range map[string]bool{"DEL a b": true, "DEL a b c": false} {
+		var p Progress
+		err := importAround(r.config(t), &p, func() { run(r.targetIs, deletion, "SET new v") })
+		if err != nil || p.Missing.Load() == 0 || p.MayBeDeleted.Load() != want {
+			t.Errorf("%s: %d are missing, and MayBeDeleted is %v: %v", deletion, p.Missing.Load(), p.MayBeDeleted.Load(), err)
+		}
+		run(r.targetIs, "FLUSHALL")
+	}
+}
+
+func TestPandaSourceCountsExpiredKeys(t *testing.T) {
+	check := func(info string, isCovered bool, wantMissing int64, wantDeleted bool) {
+		t.Helper()
+		var p Progress
+		m := newMigration(&Config{Note: func(string) {}}, &p)
+		m.watch = &targetWatch{keys: 90, isCovered: isCovered}
+		if m.compareCounts(parseInfo(info)); p.Missing.Load() != wantMissing || p.MayBeDeleted.Load() != wantDeleted {
+			t.Errorf("%q: %d are missing, and MayBeDeleted is %v", info, p.Missing.Load(), p.MayBeDeleted.Load())
+		}
+	}
+	const panda = "redis_build_id:panda\r\n"
+	check(panda+"db0:keys=100,expires=10", true, 0, false)
+	check(panda+"db0:keys=100,expires=4", true, 6, true)
+	check(panda+"db0:keys=100,expires=4", false, 6, false)
+	check(panda+"db0:keys=200,expires=4", true, 106, false)
+	check("db0:keys=100,expires=10", true, 10, true)
+}

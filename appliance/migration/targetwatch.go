@@ -2,6 +2,7 @@ package migration
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"time"
 )
@@ -75,6 +76,41 @@ func (w *targetWatch) finish(p *Progress, databases map[int]bool) error {
 		w.isCovered = w.isCovered && after != nil && !server.mayHaveOtherOwners(after)
 	}
 	w.countOtherNodes(p)
+	if err := w.countNewMasters(p, databases); err != nil {
+		return fmt.Errorf("%w: %w", ErrTarget, err)
+	}
+	return nil
+}
+
+// countNewMasters adds the keys and evictions of a Redis Cluster's masters that had no slots at the start.
+func (w *targetWatch) countNewMasters(p *Progress, databases map[int]bool) error {
+	if w.before[0]["cluster_enabled"] != "1" || !w.isCovered {
+		return nil
+	}
+	now := &clusterTarget{endpoint: w.servers[0]}
+	l, err := now.endpoint.dial()
+	if err != nil {
+		return err
+	}
+	defer l.Close()
+	if err := now.readSlots(l); err != nil {
+		return err
+	}
+	for _, server := range now.servers() {
+		info, err := server.info()
+		if err != nil {
+			return err
+		}
+		if slices.ContainsFunc(w.before, func(f infoFields) bool { return f["run_id"] == info["run_id"] }) {
+			continue
+		}
+		n, err := server.countKeys(databases)
+		if err != nil {
+			return err
+		}
+		w.keys += n
+		p.Evicted.Add(info.number("evicted_keys"))
+	}
 	return nil
 }
 
