@@ -3,12 +3,28 @@ package mysqlimport
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
+	"time"
 )
 
 // The source may itself be a slave. The application then writes to the source's master, which the import never sees.
 
-const resetAdvice = "If the source has been promoted, run RESET SLAVE ALL or RESET REPLICA ALL there"
+const resetAdvice = "If the source has been promoted, run STOP SLAVE and RESET SLAVE ALL, or STOP REPLICA and RESET REPLICA ALL, there"
+
+// hasBacklog reports whether a slave has received changes that it has not applied.
+func (s slaveStatus) hasBacklog() bool {
+	return s["master_log_file"] != "" && s.applied() != s.received()
+}
+
+func (s slaveStatus) isRunning() bool {
+	return s["slave_io_running"] == "Yes" && s["slave_sql_running"] == "Yes"
+}
+
+// isRetired reports whether a slave was stopped with nothing left to apply, as when it is promoted.
+func (s slaveStatus) isRetired() bool {
+	return s["slave_io_running"] == "No" && s["slave_sql_running"] == "No" && s["last_sql_errno"] == "0" && !s.hasBacklog()
+}
 
 // channels returns the server's status as a slave, for each of its masters. If the account may not see that, as in MariaDB
 // without SLAVE MONITOR, the server counts as not being a slave, and isKnown is false.
@@ -41,22 +57,43 @@ func (im *importer) checkChain() error {
 			return errors.New("the source is a slave without log-slave-updates, so its binary log lacks its master's changes")
 		case id != "0" && id == im.target.variables["server_id"]:
 			return errors.New("the target has the server_id of the source's master, and would ignore that server's changes; give the target another server-id")
+		case !c.isRunning() && !c.isRetired():
+			im.config.Note("WARNING: the source is a slave of " + c.master() + ", and is stopped or disconnected; the switch-over will be refused until it has caught up. " + resetAdvice)
 		}
 	}
 	return err
 }
 
-// checkPause refuses Config.Pause if the source is a slave.
-func (im *importer) checkPause(source *server) error {
-	if im.config.Pause == 0 {
+// checkMasters warns of the source's masters whose writes the switch-over could miss. It refuses Config.Pause if the
+// application evidently writes to one of them.
+func (im *importer) checkMasters(source *server) error {
+	if im.config.Once {
 		return nil
 	}
 	channels, _, err := source.channels()
-	if len(channels) == 0 {
-		return err
+	for _, c := range channels {
+		switch {
+		case c.isRetired():
+			im.config.Note("WARNING: the source is a stopped slave of " + c.master() + ". The import assumes that it has been promoted; later writes to that master do not reach the target")
+		case im.config.Pause == 0:
+		case source.mayBeMasterOf(c["master_server_id"]):
+			im.config.Note("WARNING: the source is a slave of " + c.master() + ", and --pause blocks only the source's writers; make sure that no client writes to that master")
+		default:
+			return fmt.Errorf("the source is a slave of %s, so --pause cannot stop the writes; import from its master, or leave --pause out and stop the writers yourself. %s",
+				c.master(), resetAdvice)
+		}
 	}
-	return fmt.Errorf("the source is a slave of %s, so --pause cannot stop the writes; import from its master, or leave --pause out and stop the writers yourself. %s",
-		channels[0].master(), resetAdvice)
+	return err
+}
+
+// mayBeMasterOf reports whether the server lists a slave with the given server id, or refuses to list its slaves.
+func (s *server) mayBeMasterOf(id string) bool {
+	query := "SHOW SLAVE HOSTS"
+	if s.inOwnTerms(query) != query {
+		query = "SHOW REPLICAS"
+	}
+	ids, err := s.column(query)
+	return err != nil || slices.Contains(ids, id)
 }
 
 // checkCurrent fails if the source is a slave that may lack changes of a master.
@@ -64,10 +101,11 @@ func (s *server) checkCurrent() error {
 	channels, _, err := s.channels()
 	for _, c := range channels {
 		switch {
-		case c["slave_io_running"] != "Yes" || c["slave_sql_running"] != "Yes":
+		case c.isRetired():
+		case !c.isRunning():
 			return fmt.Errorf("%s: the source is a slave of %s, and is stopped or disconnected; let it catch up, and run the import again. %s",
 				noSwitchOver, c.master(), resetAdvice)
-		case c.applied() != c.received():
+		case c.hasBacklog():
 			return fmt.Errorf("%s: the source is a slave of %s, and has applied its changes only up to %s of %s; let it catch up, and run the import again",
 				noSwitchOver, c.master(), c.applied(), c.received())
 		}
@@ -75,14 +113,24 @@ func (s *server) checkCurrent() error {
 	return err
 }
 
-// listDisabledEvents records the selected events that the source has disabled as a slave does. That status does not show
+// awaitCurrent is like checkCurrent, but gives the source time to skip its own last changes, which return to it in a
+// master-master pair.
+func (s *server) awaitCurrent() error {
+	for deadline := time.Now().Add(quietFor); ; time.Sleep(pollEvery) {
+		if err := s.checkCurrent(); err == nil || time.Now().After(deadline) {
+			return err
+		}
+	}
+}
+
+// disabledEvents returns the selected events that the source has disabled as a slave does. That status does not show
 // whether they are enabled on the master.
-func (im *importer) listDisabledEvents(source *server) error {
+func (im *importer) disabledEvents(source *server) (paths []string, err error) {
 	events, err := source.records("SELECT EVENT_SCHEMA AS db, EVENT_NAME AS name FROM information_schema.EVENTS WHERE STATUS LIKE '%SIDE_DISABLED' ORDER BY 1, 2")
 	for _, r := range events {
 		if path := r["db"] + "." + r["name"]; !source.isSystemDatabase(r["db"]) && im.selected.includes(r["db"]) && !im.selected.skips(path) {
-			im.result.DisabledEvents = append(im.result.DisabledEvents, path)
+			paths = append(paths, path)
 		}
 	}
-	return err
+	return paths, err
 }

@@ -1,7 +1,9 @@
 package mysqlimport
 
 import (
+	"context"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -47,4 +49,62 @@ func TestSourceThatIsASlave(t *testing.T) {
 		t.Fatalf("got %+v, %v", r, err)
 	}
 	p.wantOnTarget("SELECT COUNT(*) FROM shop.t", "[[3]]")
+
+	t.Log("in a master-master pair, --pause fails only if the other master takes writes")
+	at := p.source.Query("SHOW MASTER STATUS")[0]
+	master.Must("CHANGE MASTER TO MASTER_HOST = '127.0.0.1', MASTER_PORT = %s, MASTER_USER = 'root', MASTER_LOG_FILE = '%s', MASTER_LOG_POS = %s; START SLAVE",
+		p.source.Query("SELECT @@port")[0][0], at[0], at[1])
+	testenv.Await(t, "the pair", func() bool {
+		return slices.ContainsFunc(p.source.Query("SHOW SLAVE HOSTS"), func(row [][]byte) bool { return string(row[0]) == "5" })
+	})
+	p.config.Overwrite, p.config.Pause = true, time.Millisecond
+	wantSwitch := func() {
+		t.Helper()
+		if r, err := p.start(p.config, Following)(); err != nil || !r.Switched {
+			t.Fatalf("got %+v, %v", r, err)
+		}
+	}
+	wantSwitch()
+	p.source.Must("STOP SLAVE SQL_THREAD")
+	var notes string
+	noting := p.config
+	noting.Note = func(text string) { notes += text }
+	if switchOver = p.start(noting, Following); !strings.Contains(notes, "the switch-over will be refused") {
+		t.Errorf("no warning before the copy: %q", notes)
+	}
+	catchUp = write("INSERT shop.t VALUES (1)")
+	p.wantNoSwitch(switchOver, "is stopped or disconnected")
+	catchUp()
+
+	t.Log("a promoted slave may still have its master's settings")
+	master.Must("STOP SLAVE")
+	p.source.Must("STOP SLAVE")
+	wantSwitch()
+	p.config.Pause = 0
+	wantSwitch()
+}
+
+func TestCopyOutlivesTheControlConnection(t *testing.T) {
+	testenv.LongOnly(t)
+	p := rowPair(t)
+	p.source.Must("CREATE DATABASE shop; CREATE TABLE shop.t (n INT) ENGINE=InnoDB; INSERT shop.t VALUES (1), (2), (3)")
+	p.config.Overwrite, p.config.RowsPerSecond = true, 2
+	for _, once := range []bool{true, false} {
+		p.config.Once = once
+		var progress Progress
+		ctx, stop := context.WithCancel(t.Context())
+		ended := make(chan error, 1)
+		earlier := p.source.Query("SELECT MAX(ID) FROM information_schema.PROCESSLIST")[0][0]
+		go func() {
+			_, err := Run(ctx, p.config, &progress)
+			ended <- err
+		}()
+		testenv.Await(t, "the copy", func() bool { return progress.Phase() != Checking || len(ended) > 0 })
+		p.source.Must("KILL %s", p.source.Query("SELECT MIN(ID) FROM information_schema.PROCESSLIST WHERE ID > " + string(earlier))[0][0]) // the import's first connection
+		testenv.Await(t, "the end of the copy", func() bool { return progress.Phase() == Following || len(ended) > 0 })
+		stop()
+		if err := <-ended; err != nil {
+			t.Errorf("with Once %v: %v", once, err)
+		}
+	}
 }

@@ -109,11 +109,7 @@ func (im *importer) noteLeftOut() {
 
 // follow makes the target a slave, reports its lag until ctx ends, and then switches over.
 func (im *importer) follow(ctx context.Context, s *state) error {
-	err := im.noteDoubt(s)
 	im.source.close() // the source may restart while the target follows it
-	if err != nil {
-		return err
-	}
 	if err := im.startSlave(context.WithoutCancel(ctx), s); err != nil {
 		return fmt.Errorf("the copy is complete, but the import cannot continue: %w", err)
 	}

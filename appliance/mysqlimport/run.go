@@ -130,7 +130,7 @@ func (im *importer) prepare(ctx context.Context) (*state, error) {
 	if err := im.checkServers(); err != nil {
 		return nil, err
 	}
-	if err := im.checkPause(im.source); err != nil {
+	if err := im.checkMasters(im.source); err != nil {
 		return nil, err
 	}
 	if err := im.lockTarget(ctx, firstLockWaitSeconds); err != nil {
@@ -174,7 +174,7 @@ func (im *importer) resume(s *state) error {
 	}
 	s.skipped = im.config.Skip
 	im.config.Note("the target has the copy that an earlier run made; continuing with that copy")
-	return nil
+	return im.noteDoubt(s)
 }
 
 func (im *importer) sourceName() string {
@@ -243,6 +243,10 @@ func (im *importer) copyAll(ctx context.Context, earlier *state, isSlave bool) (
 	if err != nil {
 		return nil, err
 	}
+	disabledEvents, err := im.disabledEvents(im.source) // the control connection may not survive an idle time as long as the copy
+	if err != nil {
+		return nil, err
+	}
 	writers, err := im.target.dialWriters(ctx, max(len(shares), 1))
 	if err != nil {
 		return nil, err
@@ -266,7 +270,8 @@ func (im *importer) copyAll(ctx context.Context, earlier *state, isSlave bool) (
 		Accounts: len(job.accounts), Rows: im.progress.Rows.Load(), Position: s.position}
 	im.noteOpenAccounts(job.accounts)
 	if im.config.Once {
-		return s, cmp.Or(removeState(im.target.conn), im.guardWayBack(), im.listDisabledEvents(im.source))
+		im.result.DisabledEvents = disabledEvents
+		return s, cmp.Or(removeState(im.target.conn), im.guardWayBack())
 	}
 	s.phase = phaseCopied
 	return s, im.writeState(s)
@@ -461,6 +466,11 @@ func (im *importer) clearTarget(job *copyJob, earlier *state, isSlave bool) (*st
 	}
 	s := &state{source: im.sourceName(), phase: phaseCopying, position: job.position, databases: job.schema.databaseNames(), accounts: added,
 		gtids: job.gtids, sourceID: im.source.variables["server_id"], skipped: im.config.Skip, doubt: im.source.inexactLogging()}
+	if !im.config.Once {
+		if err := im.noteDoubt(s); err != nil {
+			return nil, err
+		}
+	}
 	if err := im.writeState(s); err != nil {
 		return nil, err
 	}

@@ -25,7 +25,8 @@ func (im *importer) switchOver(ctx context.Context, s *state) error {
 	}
 	defer source.close()
 	source.forTarget8 = im.target.is8
-	if err := cmp.Or(im.checkPause(source), im.listDisabledEvents(source)); err != nil {
+	im.result.DisabledEvents, err = im.disabledEvents(source)
+	if err := cmp.Or(err, im.checkMasters(source)); err != nil {
 		return fmt.Errorf("%s: %w", noSwitchOver, err)
 	}
 	at, err := im.catchUp(ctx, source)
@@ -61,6 +62,9 @@ func (im *importer) settleLocked(ctx context.Context, s *state, source *server) 
 		return at, err
 	}
 	if err := im.compareBeforeSwitch(ctx, s, source); err != nil {
+		return at, err
+	}
+	if err := source.awaitCurrent(); err != nil {
 		return at, err
 	}
 	return im.catchUp(ctx, source) // FLUSH and dropped temporary tables are logged despite the lock
