@@ -52,12 +52,16 @@ func (l *listing) merge(ctx context.Context) error {
 	older, old := first, first // the counters before the previous dump, and before this one
 	var listed, added int64
 	for dumps := 1; dumps <= dumpsMax; dumps++ {
-		if err := l.dump(ctx); err != nil {
+		err := l.dump(ctx)
+		if err != nil && dumps == 1 {
 			return err
 		}
-		now, err := l.source.counters()
+		var now counters
+		if err == nil {
+			now, err = l.source.counters()
+		}
 		if err != nil {
-			return err
+			return l.giveUp(ctx, err)
 		}
 		addedBefore := added
 		added, listed = int64(len(l.seen))-listed, int64(len(l.seen))
@@ -73,6 +77,16 @@ func (l *listing) merge(ctx context.Context) error {
 		older, old = old, now
 	}
 	l.progress.unlisted.Store(max(1, first.items-listed))
+	return nil
+}
+
+// giveUp ends the listing after an error that follows a whole dump. The keys that are spooled are still copied.
+func (l *listing) giveUp(ctx context.Context, err error) error {
+	if ctx.Err() != nil {
+		return err
+	}
+	l.Note(fmt.Sprintf("WARNING: no further dump is possible (%v), so keys that the earlier ones have omitted are not copied", err))
+	l.progress.unlisted.Store(max(0, l.sourceBefore.items-int64(len(l.seen))))
 	return nil
 }
 

@@ -72,12 +72,18 @@ func Run(ctx context.Context, c Config, p *Progress) error {
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
-	return reason(ctx, r.checkTarget(workers[0].target))
+	return reason(ctx, r.checkTarget(ctx, workers[0].target))
 }
 
 // checkTarget counts the target's evictions during the import, and fails if the target was flushed.
-func (r *run) checkTarget(target *peer) error {
+func (r *run) checkTarget(ctx context.Context, target *peer) error {
 	after, err := target.counters()
+	if err != nil { // the connection may have been idle during the last dumps
+		if target, err = r.open(ctx, "target", r.Target); err == nil {
+			r.Note("WARNING: the target has closed an idle connection; if the cause was a restart, run the import again")
+			after, err = target.counters()
+		}
+	}
 	if err != nil {
 		return err
 	}

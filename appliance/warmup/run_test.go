@@ -328,3 +328,21 @@ func TestTargetThatLosesItems(t *testing.T) {
 		t.Errorf("after flush_all: %v", err)
 	}
 }
+
+func TestLaterDumpThatFails(t *testing.T) {
+	source := items(3)
+	source.answers["stats"] = []string{"STAT curr_items 5\r\nEND\r\n"}
+	source.answers[metadump] = append(source.answers[metadump], "ERROR metadump not allowed\r\n")
+	p, notes, err := imports(t, source, &script{}, Config{PerSecond: 1})
+	if err != nil || p.Unlisted() != 2 || len(notes) != 1 {
+		t.Errorf("%d unlisted, %q: %v", p.Unlisted(), notes, err)
+	}
+	counts(t, p, map[Outcome]int64{Stored: 3})
+}
+
+func TestTargetThatClosesAnIdleConnection(t *testing.T) {
+	target := &script{answers: map[string][]string{"stats": {"END\r\n", "CUT", "STAT evictions 2\r\nEND\r\n"}}}
+	if p, notes, err := imports(t, items(3), target, Config{}); err != nil || p.Evicted() != 2 || len(notes) != 1 {
+		t.Errorf("%d evicted, %q: %v", p.Evicted(), notes, err)
+	}
+}
