@@ -274,13 +274,14 @@ func (m *migration) compareCounts(source infoFields) {
 }
 
 // noteMissing records that the target lacks some of the keys that a check has examined. Clients that have moved to the
-// target may have deleted them. They count as lost only if they are the majority, or if evictions cannot be ruled out.
+// target may have deleted them. They count as lost only if they are the majority, if evictions cannot be ruled out, or
+// during a pause, which the clients wait for.
 func (m *migration) noteMissing(missing, examined int64) {
 	if missing <= 0 {
 		return
 	}
 	p := m.progress
-	m.hasLostKeys = m.hasLostKeys || missing > max(1, examined/2) || m.watch.mayMissEvictions()
+	m.hasLostKeys = m.hasLostKeys || missing > max(1, examined/2) || m.config.Pause > 0 || m.watch.mayMissEvictions()
 	p.Missing.Store(max(p.Missing.Load(), missing))
 	p.MayBeDeleted.Store(!m.hasLostKeys)
 }

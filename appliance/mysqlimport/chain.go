@@ -73,6 +73,8 @@ func (im *importer) checkMasters(source *server) error {
 	channels, _, err := source.channels()
 	for _, c := range channels {
 		switch {
+		case c.isRetired() && im.source.variables["read_only"] == "ON": // as of the start, since the operator may stop the writers that way
+			return fmt.Errorf("the source is a stopped, read-only slave of %s, and may lack its changes; start its replication. %s", c.master(), resetAdvice)
 		case c.isRetired():
 			im.config.Note("WARNING: the source is a stopped slave of " + c.master() + ". The import assumes that it has been promoted; later writes to that master do not reach the target")
 		case im.config.Pause == 0:

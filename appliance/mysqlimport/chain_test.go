@@ -82,6 +82,10 @@ func TestSourceThatIsASlave(t *testing.T) {
 	wantSwitch()
 	p.config.Pause = 0
 	wantSwitch()
+	p.source.Must("SET GLOBAL read_only = ON")
+	if _, err := Run(t.Context(), p.config, new(Progress)); err == nil || !strings.Contains(err.Error(), "read-only slave") {
+		t.Errorf("a slave that is only stopped: %v", err)
+	}
 }
 
 func TestCopyOutlivesTheControlConnection(t *testing.T) {

@@ -145,13 +145,14 @@ func (p *peer) ask(text string) ([]byte, error) {
 }
 
 // counters are some of a server's statistics. Those that it does not report are 0.
-type counters struct{ items, writes, evictions, flushes int64 }
+type counters struct{ items, writes, evictions, flushes, pid, uptime int64 }
 
 func (p *peer) counters() (c counters, err error) {
 	if err := p.send("stats\r\n"); err != nil {
 		return c, err
 	}
-	byName := map[string]*int64{"curr_items": &c.items, "total_items": &c.writes, "evictions": &c.evictions, "cmd_flush": &c.flushes}
+	byName := map[string]*int64{"curr_items": &c.items, "total_items": &c.writes, "evictions": &c.evictions, "cmd_flush": &c.flushes,
+		"pid": &c.pid, "uptime": &c.uptime}
 	for {
 		line, err := p.line()
 		if err != nil {

@@ -86,7 +86,7 @@ func (l *listing) giveUp(ctx context.Context, err error) error {
 		return err
 	}
 	l.Note(fmt.Sprintf("WARNING: no further dump is possible (%v), so keys that the earlier ones have omitted are not copied", err))
-	l.progress.unlisted.Store(max(0, l.sourceBefore.items-int64(len(l.seen))))
+	l.progress.unlisted.Store(max(1, l.sourceBefore.items-int64(len(l.seen))))
 	return nil
 }
 

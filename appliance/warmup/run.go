@@ -87,6 +87,9 @@ func (r *run) checkTarget(ctx context.Context, target *peer) error {
 	if err != nil {
 		return err
 	}
+	if before := r.targetBefore; after.pid != before.pid || after.uptime < before.uptime || after.writes < before.writes {
+		return fmt.Errorf("%s has restarted during the import; run the import again", target.name)
+	}
 	r.progress.evicted.Store(max(0, after.evictions-r.targetBefore.evictions))
 	if after.flushes > r.targetBefore.flushes {
 		return fmt.Errorf("%s: %w", target.name, ErrFlushed)

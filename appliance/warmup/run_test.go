@@ -346,3 +346,10 @@ func TestTargetThatClosesAnIdleConnection(t *testing.T) {
 		t.Errorf("%d evicted, %q: %v", p.Evicted(), notes, err)
 	}
 }
+
+func TestTargetThatRestartsAtTheEnd(t *testing.T) {
+	target := &script{answers: map[string][]string{"stats": {"STAT uptime 90\r\nEND\r\n", "CUT", "STAT uptime 1\r\nEND\r\n"}}}
+	if _, _, err := imports(t, items(3), target, Config{}); err == nil || !strings.Contains(err.Error(), "has restarted") {
+		t.Error(err)
+	}
+}
