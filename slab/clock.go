@@ -5,11 +5,17 @@ import "time"
 // stepBackHold is longer than a turn or a tick.
 const stepBackHold = 3 * time.Second
 
-// BeforeStepBack suspends the removal of expired items for a moment. A turn or a tick that still has the old time would
-// take new items for expired ones.
-func (s *Store) BeforeStepBack() {
-	s.stepsBack.Add(1)
-	time.AfterFunc(stepBackHold, func() { s.stepsBack.Add(-1) })
+// BeforeStepBack delays the removal of expired items by the size of a step, for a moment. A turn or a tick that still has
+// the old time would take new items for expired ones.
+func (s *Store) BeforeStepBack(sizeMS int64) {
+	s.stepsBackMS.Add(sizeMS)
+	time.AfterFunc(stepBackHold, func() { s.stepsBackMS.Add(-sizeMS) })
+}
+
+// mayOutliveStep reports whether an expired item is live if nowMS was read before a recent step back.
+func (s *Store) mayOutliveStep(it Item, nowMS int64) bool {
+	sizeMS := s.stepsBackMS.Load()
+	return sizeMS > 0 && it.ExpiresAtMS() > nowMS-sizeMS
 }
 
 // StepClock tells the store that the times which it receives have jumped, because the system clock was set. Expiry

@@ -161,7 +161,7 @@ func (h *Handle) removeDueOfCell(sh *shard, cell int, nowMS int64) (work int) {
 		at, buckets = sh.scanRange(&q, at, end, scanHomes, func(it Item) {
 			switch {
 			case it.DB() == CacheDB:
-			case it.expired(nowMS) && h.s.isExpiryInDoubt(it):
+			case it.expired(nowMS) && h.s.isExpiryInDoubt(it, nowMS):
 				nextMS = min(nextMS, nowMS+deadlineRecheckMS)
 			case it.expired(nowMS):
 				expired = append(expired, it)

@@ -43,16 +43,16 @@ func (s *Store) awaitsOwner(it Item, graceMS int64) bool {
 }
 
 // keepsExpired reports whether an expired item must stay unless its memory is needed.
-func (s *Store) keepsExpired(it Item) bool {
-	return s.keepsEnded.Load() || s.isExpiryInDoubt(it)
+func (s *Store) keepsExpired(it Item, nowMS int64) bool {
+	return s.keepsEnded.Load() || s.isExpiryInDoubt(it, nowMS)
 }
 
 // isExpiryInDoubt reports whether an item that has expired by the caller's time may yet prove to be live.
-func (s *Store) isExpiryInDoubt(it Item) bool {
-	return s.stepsBack.Load() > 0 || s.awaitsOwner(it, ExpiryGraceMS) || s.hasJustArrived(it)
+func (s *Store) isExpiryInDoubt(it Item, nowMS int64) bool {
+	return s.mayOutliveStep(it, nowMS) || s.awaitsOwner(it, ExpiryGraceMS) || s.hasJustArrived(it)
 }
 
-// hasJustArrived reports whether an item of another owner was stored a moment ago. If it seems to have expired long ago,
+// hasJustArrived reports whether an item of another owner was stored or touched a moment ago. If it seems to have expired long ago,
 // the owner's clock was set back, and its lower time has not arrived yet.
 func (s *Store) hasJustArrived(it Item) bool {
 	const momentS = 10
@@ -63,7 +63,7 @@ func (s *Store) hasJustArrived(it Item) bool {
 // unless it could be evicted anyway: it was written recently, so the policy would evict live items in its place.
 func (sh *shard) reclaimableKind(it Item, nowMS int64) Kind {
 	kind := sh.deadKind(it, nowMS)
-	if s := sh.store; kind == KindExpire && (s.recovers.Load() || s.stepsBack.Load() > 0 || s.awaitsOwner(it, 0)) && !s.mayEvict(it) {
+	if s := sh.store; kind == KindExpire && (s.recovers.Load() || s.mayOutliveStep(it, nowMS) || s.awaitsOwner(it, 0)) && !s.mayEvict(it) {
 		return 0
 	}
 	return kind

@@ -145,12 +145,16 @@ func TestOldTimesRemoveNothingAfterAStepBack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newStore(t, Config{LimitBytes: 8 << 20, Loops: 1})
 		h := s.Handle(0)
-		s.BeforeStepBack()
+		s.BeforeStepBack(oldMS - testStartMS)
+		set(t, h, "ended", []byte("v"), Spec{ExpiresAtMS: testStartMS - 1})
 		set(t, h, "new", []byte("v"), Spec{ExpiresAtMS: endMS})
 		if tickRound(h, oldMS); get(h, "new", oldMS) != nil || get(h, "new", testStartMS) == nil {
 			t.Error("a loop with the old time has removed a new item")
 		}
-		for tick := time.Tick(time.Second); s.stepsBack.Load() > 0; {
+		if isStored(h, "ended") {
+			t.Error("an item that has expired by both times is kept")
+		}
+		for tick := time.Tick(time.Second); s.stepsBackMS.Load() > 0; {
 			<-tick
 		}
 		if tickRound(h, oldMS); isStored(h, "new") {
@@ -164,5 +168,14 @@ func TestOldTimesRemoveNothingAfterAStepBack(t *testing.T) {
 	set(t, h, "new", []byte("v"), Spec{ExpiresAtMS: testStartMS - 3000_000})
 	if tickRound(h, testStartMS); !isStored(h, "new") {
 		t.Error("a replica has removed a new item by its owner's old time")
+	}
+	set(t, h, "renewed", []byte("v"), Spec{})
+	k := h.Key(0, []byte("renewed"))
+	touch := Change{Key: k, Kind: KindTouch, Past: Past{Stamp: 1<<40 | uint64(k.Slot), Spec: Spec{ExpiresAtMS: testStartMS - 3000_000}}}
+	if err := h.Restore([]Change{touch}, testStartMS+60_000); err != nil {
+		t.Fatal(err)
+	}
+	if tickRound(h, testStartMS+60_000); isStored(h, "new") || !isStored(h, "renewed") {
+		t.Errorf("a minute later, the first item is stored: %v, one that was just touched: %v", isStored(h, "new"), isStored(h, "renewed"))
 	}
 }

@@ -264,9 +264,11 @@ func (l *Locked) restore(c *Change, nowMS int64) error {
 		c.item = Item{}
 	case finds || l.slot == nil:
 	case c.Kind == KindTouch:
-		if _, ok := l.expireAt(l.found(), c.Spec.ExpiresAtMS); !ok {
+		it, ok := l.expireAt(l.found(), c.Spec.ExpiresAtMS)
+		if !ok {
 			return errRoom
 		}
+		it.setAccessed(l.h.s.seconds(nowMS)) // see hasJustArrived
 	case c.Kind == KindMark:
 		it, ok := l.choose(l.found(), c.Spec.CAS)
 		if !ok {

@@ -156,7 +156,7 @@ func (l *Locked) Find(nowMS int64) (Item, Lookup) {
 		return Item{}, Flushed
 	}
 	if it.bits()&bitExpiry != 0 && it.expired(nowMS) {
-		if l.h.s.keepsExpired(it) {
+		if l.h.s.keepsExpired(it, nowMS) {
 			return Item{}, Expired
 		}
 		l.sh.countDead(&l.h.tally, it)

@@ -310,7 +310,7 @@ func (h *Handle) sweepBucket(sh *shard, b bucket) {
 		switch kind := sh.deadKind(it, w.nowMS); {
 		case kind == 0 && w.lost && h.s.isLost(it):
 			h.sweepRemove(sh, p, it, KindEvict)
-		case kind == KindExpire && h.s.isExpiryInDoubt(it):
+		case kind == KindExpire && h.s.isExpiryInDoubt(it, w.nowMS):
 			w.awaiting++
 			h.age(it, *p&freqMask, group)
 		case kind == 0 || kind == KindExpire && h.s.keepsEnded.Load():

@@ -450,8 +450,9 @@ func (s *Store) tierKey(head, key []byte) (k Key, ok bool) {
 // examined it. Any goroutine may call TierHolds.
 func (s *Store) TierHolds(head, key []byte, ref TierRef) (holds, read bool) {
 	s.atTier(head, key, ref, func(sh *shard, slot *uint64, it Item) {
-		kind := sh.deadKind(it, s.nowMS.Load())
-		holds, read = kind == 0 || kind == KindExpire && s.keepsExpired(it), *slot&freqMask != 0
+		nowMS := s.nowMS.Load()
+		kind := sh.deadKind(it, nowMS)
+		holds, read = kind == 0 || kind == KindExpire && s.keepsExpired(it, nowMS), *slot&freqMask != 0
 	})
 	return holds, read
 }

@@ -18,7 +18,7 @@ func (s *Shared) LoopMS(unixMS int64) int64 { return unixMS - s.stepMS.Load() }
 // StepClock moves the Unix time of all loops. Keys expire accordingly, but their idle times do not change.
 func (s *Shared) StepClock(byMS int64) {
 	if byMS < 0 {
-		s.Store.BeforeStepBack()
+		s.Store.BeforeStepBack(-byMS)
 	}
 	s.stepMS.Add(byMS)
 	s.Store.StepClock(byMS)
