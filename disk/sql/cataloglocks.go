@@ -90,8 +90,10 @@ func (l *tableLocks) holdCatalogs(locks ...string) error {
 			return err
 		}
 	}
-	tables := keysOfCatalogs(locks...)
-	l.manager.Release(&l.owner, &tables) // those that the statement has locked already
+	if len(locks) > 1 { // the statement has the first one's tables, and must not wait with them
+		tables := keysOfCatalogs(locks[0])
+		l.manager.Release(&l.owner, &tables)
+	}
 	for _, lock := range locks {
 		if err := l.acquireForStatement(lock, mdl.Exclusive); err != nil {
 			return err
