@@ -315,7 +315,7 @@ func (g *generator) update(t *table, in scope) string {
 		order = pick(g, "", "", "", " order by id limit 1", " order by id desc limit 1")
 	}
 	set := g.assignment("a", in.with("a.k"))
-	if g.compared && t.partitioned && strings.HasPrefix(set, "a.id") { // whether new ids collide depends on the order of the rows
+	if g.compared && t.partitioned && (strings.HasPrefix(set, "a.id") || functionCall.MatchString(set)) { // the order of the rows decides whether new ids collide, and what a function reads
 		condition = "a.id = " + g.key()
 	}
 	return fmt.Sprintf("update %s a %s set %s where %s%s", t.name, hint, set, condition, order)
