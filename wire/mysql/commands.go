@@ -108,8 +108,11 @@ func (c *conn) query(p []byte) error {
 // isShutdown reports whether a query is the statement that replaces COM_SHUTDOWN in clients since MySQL 5.7. It concerns
 // the node that the client is connected to, so it does not go to the session's shard.
 func isShutdown(text []byte) bool {
-	const lengthMax = 16
-	return len(text) <= lengthMax && bytes.EqualFold(bytes.Trim(text, " \t\r\n;"), []byte("shutdown"))
+	const word, lowerCase = "shutdown", 0x20
+	if len(text) < len(word) || text[1]|lowerCase != word[1] { // rules out almost every query
+		return false
+	}
+	return bytes.EqualFold(bytes.TrimRight(text, " \t\r\n;"), []byte(word))
 }
 
 // mayLoadFile reports whether a query may contain LOAD DATA or LOAD XML. Most queries are ruled out by their first
