@@ -23,3 +23,6 @@ func (p Personality) ShownCharset(name string) string {
 
 // HasSixDigitVersions reports whether the version in a comment may have six digits.
 func (p Personality) HasSixDigitVersions() bool { return p == MySQL84 }
+
+// KeepsEventEnd reports whether ALTER EVENT keeps the old end if the new schedule has no ENDS.
+func (p Personality) KeepsEventEnd() bool { return p != MySQL84 }

@@ -88,14 +88,14 @@ func (s schemaChange) alterEvent(q *ast.CreateEvent, schema string) error {
 			s.warn("Note", errno.New(errno.EventExecTimeInThePast))
 		}
 	}
-	if q.RenameTo != nil {
-		changed.Schema = s.resolveSchema(q.RenameTo.Schema)
-		s.server.events.Drop(old)
-		if err := s.server.StoreEvent(old.DeleteSQL()); err != nil {
-			return err
-		}
+	if q.RenameTo == nil {
+		return s.saveEvent(&changed)
 	}
-	return s.saveEvent(&changed)
+	changed.Schema = s.resolveSchema(q.RenameTo.Schema)
+	if err := s.saveEvent(&changed); err != nil { // first, so that neither an error nor a crash loses the event
+		return err
+	}
+	return s.server.events.DropEvent(s.server, old)
 }
 
 // saveEvent checks that an event's body compiles, and then stores and schedules the event.
@@ -110,7 +110,11 @@ func (s schemaChange) saveEvent(d *programs.EventDefinition) (err error) {
 	if err := s.server.StoreEvent(d.ReplaceSQL()); err != nil {
 		return err
 	}
-	s.server.events.Put(d, time.Now())
+	since := s.evalSession.Now // an execution may have become due while the statement ran
+	if s.variables.Timestamp != 0 {
+		since = time.Now()
+	}
+	s.server.events.Put(d, since)
 	return nil
 }
 

@@ -178,6 +178,9 @@ func (s *Server) holdsEvents(database string) bool {
 	if s.replica != nil && s.replica.isDraining() { // the next leader runs them
 		return true
 	}
+	if s.variables.Text("super_read_only") == "ON" { // an event would fail, and lose its execution
+		return true
+	}
 	d := s.moves.current.Load()
 	return d != nil && d.database == database && d.switching.Load() || !s.ownsDatabase(database) || s.moves.state(database) == MoveArriving
 }

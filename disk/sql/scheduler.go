@@ -112,20 +112,24 @@ func (s *eventScheduler) DropEvent(host schedulerHost, d *programs.EventDefiniti
 }
 
 // runDueEvent runs an event that is due, and drops it after its last execution.
-func (s *eventScheduler) runDueEvent(d *programs.EventDefinition, last bool) {
+func (s *eventScheduler) runDueEvent(claim programs.Claim) {
+	var d *programs.EventDefinition
+	var last bool
+	err := s.host.LockEvents(func() error { // otherwise ALTER EVENT could put back a copy that has not run
+		if d, last = claim(); d == nil {
+			return nil
+		}
+		return s.host.StoreEvent(d.ReplaceSQL())
+	})
+	if d == nil && err != nil { // the event runs even if its execution cannot be recorded
+		d, last = claim()
+	}
+	if d == nil {
+		return
+	}
 	say := func(what any) {
 		s.log(fmt.Sprintf("Event Scheduler: [%s][%s.%s] %v", d.Definer, d.Schema, d.Name, what))
 	}
-	// unlessChanged skips a change if a statement has altered or dropped the event meanwhile.
-	unlessChanged := func(change func() error) error {
-		return s.host.LockEvents(func() error {
-			if s.Get(d.Schema, d.Name) != d {
-				return nil
-			}
-			return change()
-		})
-	}
-	err := unlessChanged(func() error { return s.host.StoreEvent(d.ReplaceSQL()) })
 	if err != nil {
 		say(err)
 	}
@@ -141,13 +145,17 @@ func (s *eventScheduler) runDueEvent(d *programs.EventDefinition, last bool) {
 		if !last {
 			return
 		}
-		if err := unlessChanged(func() error { return s.expire(d) }); err != nil {
+		if err := s.host.LockEvents(func() error { return s.expire(d) }); err != nil {
 			say(err)
 		}
 	}()
 }
 
+// expire drops an event after its last execution, unless a statement has altered or dropped it meanwhile.
 func (s *eventScheduler) expire(d *programs.EventDefinition) error {
+	if s.Get(d.Schema, d.Name) != d {
+		return nil
+	}
 	if err := s.DropEvent(s.host, d); err != nil {
 		return err
 	}

@@ -86,7 +86,10 @@ func (d *EventDefinition) setSchedule(h Host, e *ast.CreateEvent) (err error) {
 			return err
 		}
 	}
-	if e.Ends == nil { // ALTER EVENT keeps the old end
+	if e.Ends == nil {
+		if !h.Session().Personality.KeepsEventEnd() {
+			d.Ends = time.Time{}
+		}
 		d.Ends = d.Ends.In(d.Starts.Location())
 		return nil
 	}

@@ -165,7 +165,11 @@ func TestSchedulerOverlapsItsPredecessor(t *testing.T) {
 		stopOld, stopNew, ran := make(chan struct{}), make(chan struct{}), make(chan time.Time, 1)
 		defer close(stopNew)
 		for _, stop := range []chan struct{}{stopNew, stopOld} { // the goroutines may start in either order
-			go q.Serve(stop, func(*EventDefinition, bool) { ran <- time.Now() })
+			go q.Serve(stop, func(claim Claim) {
+				if d, _ := claim(); d != nil {
+					ran <- time.Now()
+				}
+			})
 			synctest.Wait()
 		}
 		due := time.Now().Add(time.Minute)

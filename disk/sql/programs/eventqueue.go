@@ -197,10 +197,14 @@ const idleSleep = 24 * time.Hour
 // clockSleep is how often the scheduler reads the clock while an event is scheduled, since a timer ignores its steps.
 const clockSleep = 5 * time.Second
 
+// A Claim records the execution of a due event, and returns the updated definition to store. It returns nil if the
+// event has been changed or claimed meanwhile. The result `last` means that the event must be dropped after this
+// execution.
+type Claim func() (d *EventDefinition, last bool)
+
 // Serve calls the callback `turn` for each event that becomes due, until the channel `stop` is closed. The callback
-// receives the updated definition to store, and must return quickly. Its argument `last` means that the event must be
-// dropped after this execution.
-func (e *EventQueue) Serve(stop <-chan struct{}, turn func(d *EventDefinition, last bool)) {
+// must claim the execution, and return quickly.
+func (e *EventQueue) Serve(stop <-chan struct{}, turn func(Claim)) {
 	for {
 		changed := e.nextChange()
 		next, held := e.earliest()
@@ -226,14 +230,12 @@ func (e *EventQueue) Serve(stop <-chan struct{}, turn func(d *EventDefinition, l
 	}
 }
 
-func (e *EventQueue) start(next *queuedEvent, turn func(d *EventDefinition, last bool)) {
+func (e *EventQueue) start(next *queuedEvent, turn func(Claim)) {
 	defer e.Begin(next.Schema)() // count the execution before calling Holds, so that IsRunning cannot miss it
 	if e.holds(next.Schema) {
 		return
 	}
-	if ran, last := e.markExecuted(next, time.Now()); ran != nil {
-		turn(ran, last)
-	}
+	turn(func() (*EventDefinition, bool) { return e.markExecuted(next, time.Now()) })
 }
 
 // markExecuted records an execution and reschedules the event. It returns nil if the event has been changed

@@ -1,0 +1,73 @@
+package sql_test
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/pandabeardb/panda/disk/personality"
+	"github.com/pandabeardb/panda/disk/sql"
+	"github.com/pandabeardb/panda/disk/sql/sqltest"
+)
+
+// expectAnswers runs pairs of a statement and its expected answer.
+func expectAnswers(t *testing.T, s *sql.Session, pairs ...string) {
+	t.Helper()
+	for ; len(pairs) > 0; pairs = pairs[2:] {
+		if have := answered(s, pairs[0]); have != pairs[1] {
+			t.Errorf("%s: %s, want %s", pairs[0], have, pairs[1])
+		}
+	}
+}
+
+func TestFailedRenameKeepsTheEvent(t *testing.T) {
+	expectAnswers(t, newHouse84(t).guest("test").Session,
+		"CREATE EVENT b ON SCHEDULE EVERY 1 DAY DO SELECT 1", "ok",
+		"ALTER EVENT b RENAME TO c DO SELECT 1 INTO nosuch", "1327 Undeclared variable: nosuch",
+		"SELECT event_name FROM information_schema.events", "ok b",
+		"ALTER EVENT b RENAME TO c", "ok",
+		"SELECT event_name FROM information_schema.events", "ok c")
+}
+
+func TestNewScheduleHasNoEndInMySQL84(t *testing.T) {
+	expectAnswers(t, newHouse84(t).guest("test").Session,
+		"CREATE EVENT e ON SCHEDULE EVERY 1 DAY STARTS '2036-01-01' ENDS '2036-02-01' DO SELECT 1", "ok",
+		"ALTER EVENT e COMMENT 'the schedule stays'", "ok",
+		"SELECT ends FROM information_schema.events", "ok 2036-02-01 00:00:00",
+		"ALTER EVENT e ON SCHEDULE EVERY 1 DAY STARTS '2037-01-01'", "ok",
+		"SELECT ends FROM information_schema.events", "ok NULL")
+}
+
+// A memory84 is a directory in memory with the personality 8.4.
+type memory84 struct{ *sqltest.Directory }
+
+func (memory84) Personality() personality.Personality { return personality.MySQL84 }
+
+func TestEventsMissNoExecution(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		server, err := sql.Open(memory84{sqltest.New()})
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer server.Close()
+		root, err := connected(server, "root", server.NextID())
+		if err != nil {
+			t.Fatal(err)
+		}
+		server.RunEvents(func(text string) { t.Error(text) })
+		run := func(statements ...string) {
+			t.Helper()
+			for _, statement := range statements {
+				expectAnswers(t, root, statement, "ok")
+			}
+			<-time.After(time.Minute) // virtual time
+		}
+		run("CREATE DATABASE d", "CREATE TABLE d.t (n INT)", "SET GLOBAL event_scheduler = ON",
+			"CREATE EVENT d.slow ON SCHEDULE EVERY 1 + SLEEP(2) DAY DO INSERT INTO d.t VALUES (1)")
+		expectAnswers(t, root, "SELECT n FROM d.t", "ok 1")
+
+		run("CREATE EVENT d.once ON SCHEDULE AT NOW() + INTERVAL 1 SECOND DO INSERT INTO d.t VALUES (2)", "SET GLOBAL super_read_only = ON")
+		run("SET GLOBAL read_only = OFF")
+		expectAnswers(t, root, "SELECT n FROM d.t", "ok 1; 2")
+	})
+}
