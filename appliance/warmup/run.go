@@ -88,7 +88,7 @@ func (r *run) checkTarget(ctx context.Context, target *peer) error {
 		return err
 	}
 	if before := r.targetBefore; after.pid != before.pid || after.uptime < before.uptime || after.writes < before.writes {
-		return fmt.Errorf("%s has restarted during the import; run the import again", target.name)
+		return fmt.Errorf("%s has restarted during the import, or its statistics were reset; run the import again", target.name)
 	}
 	r.progress.evicted.Store(max(0, after.evictions-r.targetBefore.evictions))
 	if after.flushes > r.targetBefore.flushes {

@@ -109,10 +109,10 @@ func (c *conn) query(p []byte) error {
 // the node that the client is connected to, so it does not go to the session's shard.
 func isShutdown(text []byte) bool {
 	const word, lowerCase = "shutdown", 0x20
-	if len(text) < len(word) || text[1]|lowerCase != word[1] { // rules out almost every query
+	if len(text) < len(word) || text[1]|lowerCase != word[1] && text[0] > ' ' { // rules out almost every query
 		return false
 	}
-	return bytes.EqualFold(bytes.TrimRight(text, " \t\r\n;"), []byte(word))
+	return bytes.EqualFold(bytes.TrimRight(bytes.TrimSpace(text), " \t\r\n;"), []byte(word))
 }
 
 // mayLoadFile reports whether a query may contain LOAD DATA or LOAD XML. Most queries are ruled out by their first

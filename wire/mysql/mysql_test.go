@@ -335,7 +335,7 @@ func TestIdleAfterLogin(t *testing.T) {
 
 func TestShutdownStatement(t *testing.T) {
 	c := mustConnect(t, serve(t, newEngine()), "")
-	for _, text := range []string{"shutdown", "SHUTDOWN;\n"} {
+	for _, text := range []string{"shutdown", "SHUTDOWN;\n", "\n  shutdown ;"} {
 		if _, err := query(t, c, text); err == nil || !strings.Contains(err.Error(), "SHUTDOWN privilege") {
 			t.Errorf("%q does not reach Session.Shutdown: %v", text, err)
 		}
