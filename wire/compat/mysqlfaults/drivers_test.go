@@ -16,6 +16,7 @@ import (
 
 	"github.com/go-sql-driver/mysql"
 
+	"github.com/pandabeardb/panda/internal/testenv"
 	"github.com/pandabeardb/panda/wire/compat/mysqlcluster"
 	"github.com/pandabeardb/panda/wire/compat/mysqld"
 )
@@ -60,10 +61,11 @@ func startDrivers(t *testing.T) []driver {
 		startProgram(t, "mysql2, execute", "node", "testdata/driver.js", "execute"), startProgram(t, "mysql2, query", "node", "testdata/driver.js", "query"),
 		startProgram(t, "mysqlclient", "/usr/bin/python3", "testdata/driver.py"),
 	}
+	// With useLocalTransactionState, Connector/J 8.0 sends no ROLLBACK if the failed statement follows a ping or a prepare.
 	for _, j := range []struct{ name, jar, settings string }{
 		{"Connector/J 5.1, prepared", "mysql-connector-java-5.1.*.jar", "useServerPrepStmts=true"},
 		{"Connector/J 8.0, emulated", "mysql-connector-j-8.0.*.jar", "useServerPrepStmts=false"},
-		{"Connector/J 8.0, cached", "mysql-connector-j-8.0.*.jar", "useServerPrepStmts=true&cachePrepStmts=true&useLocalSessionState=true&useLocalTransactionState=true"},
+		{"Connector/J 8.0, cached", "mysql-connector-j-8.0.*.jar", "useServerPrepStmts=true&cachePrepStmts=true&useLocalSessionState=true"},
 	} {
 		jars, _ := filepath.Glob(filepath.Join(home, "java", j.jar))
 		if len(jars) == 0 {
@@ -74,6 +76,27 @@ func startDrivers(t *testing.T) []driver {
 		drivers = append(drivers, startProgram(t, j.name, "java", "-XX:-UsePerfData", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", classes+":"+jars[0], "Driver", j.settings))
 	}
 	return drivers
+}
+
+// A driver that skips a ROLLBACK keeps its locks and half of a transaction, and the other tests would blame the server.
+func TestDriversRollBackAfterAnError(t *testing.T) {
+	testenv.LongOnly(t)
+	c := mysqlcluster.Start(t, mysqlcluster.Options{Nodes: 1})
+	n := c.Nodes[0]
+	n.Must("CREATE DATABASE d")
+	for i, d := range startDrivers(t) {
+		table := fmt.Sprint("d.t", i)
+		n.Must("CREATE TABLE %s (id INT PRIMARY KEY)", table)
+		insert := call{"execute", "INSERT INTO " + table + " VALUES (?)", "1"}
+		x := &transaction{decisive: -1, cleanup: []call{{"rollback"}},
+			actions: []action{{call: call{"begin"}}, {call: insert}, {call: call{"ping"}}, {call: insert}}}
+		if x.run(d, c.IP(1), "", func() {}); x.failure == nil || x.failure.code != 1062 {
+			t.Fatalf("no duplicate key: %v", x)
+		}
+		if rows := n.Query("SET SESSION TRANSACTION ISOLATION LEVEL READ UNCOMMITTED; SELECT COUNT(*) FROM %s", table); rows != "0" {
+			t.Errorf("%s has not rolled back: %s rows", d.name, rows)
+		}
+	}
 }
 
 func startProgram(t *testing.T, name string, command ...string) driver {

@@ -145,6 +145,8 @@ func (l *load) count(x *transaction) {
 func (l *load) countError(code int, what any) {
 	if l.errors[code]++; !slices.Contains(expectedErrors, code) && l.errors[code] <= 3 {
 		l.t.Errorf("an unexpected error: %v", what)
+	} else if code == 1205 { // it may be the first sign of a lock that is never released
+		l.t.Logf("a lock wait timed out: %v", what)
 	}
 }
 
