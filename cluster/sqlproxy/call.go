@@ -37,6 +37,9 @@ const (
 // noShard is the shard of a call that concerns a whole node.
 const noShard = -1
 
+// A serial identifies one attempt of a node to open a session or a link on another node. A node's serials increase.
+type serial uint64
+
 // A call is a message to a node outside of any session. It is encoded with gob, so fields can be added.
 type call struct {
 	Op     callOp
@@ -53,6 +56,11 @@ type call struct {
 	Statements   []string
 	Purpose      sql.Purpose
 	Question     *sql.Question
+
+	// A node of 1.0.0-rc1 neither sends nor reads the following fields.
+	Serial  serial       // of this callOpen or callLink
+	Serials []serial     // for callPing: the sessions and links that the caller serves for Node
+	Node    route.NodeID // another node may have taken its address
 }
 
 // An answer is the result of a call.
@@ -70,6 +78,7 @@ type answer struct {
 	Shared    []byte
 	Receipt   sql.Receipt
 	Answer    sql.Answer
+	Closed    []serial // those of call.Serials that the node no longer uses
 }
 
 func (a *answer) setError(err error) {
@@ -110,6 +119,10 @@ func (f *Front) exchange(ctx context.Context, node route.NodeID, q *call) (*stre
 		w = watched{shard: q.Shard, term: term, leads: true}
 	}
 	for {
+		if q.Op == callOpen || q.Op == callLink {
+			q.Serial = serial(f.lastSerial.Add(1))
+			w.serial = q.Serial
+		}
 		s, reused, err := f.peers.acquire(ctx, node, w)
 		if err != nil {
 			return nil, nil, err
@@ -150,7 +163,7 @@ func (f *Front) open(ctx context.Context, node route.NodeID, q *call, abort func
 		f.peers.release(s)
 		return nil, err
 	}
-	f.peers.watch(s, watched{shard: q.Shard, term: a.Term, leads: q.Access == onLeader, session: true})
+	f.peers.watch(s, watched{shard: q.Shard, term: a.Term, leads: q.Access == onLeader, session: true, serial: q.Serial})
 	attached.link, attached.term = &remote{front: f, stream: s, key: hostedKey{q.Shard, q.Client.ID}}, a.Term
 	return attached, nil
 }
@@ -159,6 +172,7 @@ func (f *Front) open(ctx context.Context, node route.NodeID, q *call, abort func
 func (f *Front) answer(ctx context.Context, q *call, a *answer) error {
 	switch q.Op {
 	case callPing:
+		f.answerProbe(q, a)
 		return nil
 	case callKill:
 		return f.kill(q.Kill)

@@ -128,7 +128,7 @@ func (f *Front) openLink(ctx context.Context, node route.NodeID, q *call) (_ sql
 		f.peers.release(s)
 		return nil, nil, err
 	}
-	f.peers.watch(s, watched{shard: q.Shard, term: a.Term, leads: true, session: true})
+	f.peers.watch(s, watched{shard: q.Shard, term: a.Term, leads: true, session: true, serial: q.Serial})
 	return remoteLink{f, s}, s.close, nil
 }
 
@@ -152,7 +152,7 @@ func (f *Front) serveLink(ctx context.Context, s *stream, q *call) error {
 	}
 	defer r.Close()
 	defer context.AfterFunc(f.ctx, r.Close)()
-	defer f.registerLink(s)()
+	defer f.registerLink(s, q.Serial)()
 	for a.Term = term; ; {
 		var d sql.Delivery
 		if err = s.sendObject(frameAnswer, &a); err == nil {
@@ -171,12 +171,12 @@ func (f *Front) serveLink(ctx context.Context, s *stream, q *call) error {
 	}
 }
 
-// registerLink arranges for a stream to be closed if the node at the other end dies, so that the stream's receiver
-// releases its locks.
-func (f *Front) registerLink(s *stream) (done func()) {
+// registerLink arranges for a stream to be closed if the node at the other end dies or gives it up, so that the
+// stream's receiver releases its locks.
+func (f *Front) registerLink(s *stream, opened serial) (done func()) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.links[s] = struct{}{}
+	f.links[s] = opened
 	return func() {
 		f.mu.Lock()
 		defer f.mu.Unlock()

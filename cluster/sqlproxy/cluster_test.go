@@ -35,6 +35,7 @@ type testCluster struct {
 	shards     map[int]*testShard
 	pipes      map[route.NodeID][]net.Conn // keyed by the node that accepted the connections
 	hidesTerms bool
+	losesClose atomic.Bool       // a node does not learn that another has closed its stream
 	hasMoved   atomic.Bool       // the database "moving" is in shard 1, and no longer in the home shard
 	afterRun   func(text string) // called on the leader, before the front has the reply
 }
@@ -75,7 +76,7 @@ func startCluster(t *testing.T, leaderWait time.Duration) *testCluster {
 				defer c.mu.Unlock()
 				c.pipes[to] = append(c.pipes[to], far)
 				go c.fronts[to].Serve(node, service, far)
-				return near, nil
+				return faultyConn{near, c}, nil
 			}})
 		l, err := net.Listen("tcp", "127.0.0.1:0")
 		if err != nil {
@@ -96,6 +97,19 @@ func startCluster(t *testing.T, leaderWait time.Duration) *testCluster {
 		}
 	})
 	return c
+}
+
+// A faultyConn is the dialing end of a stream.
+type faultyConn struct {
+	net.Conn
+	cluster *testCluster
+}
+
+func (c faultyConn) Close() error {
+	if c.cluster.losesClose.Load() {
+		return c.SetDeadline(time.Unix(1, 0))
+	}
+	return c.Conn.Close()
 }
 
 func (c *testCluster) bootstrap(folder string, shard int) error {

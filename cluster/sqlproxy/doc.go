@@ -32,6 +32,9 @@
 // a write and waits for the front's consent before it does anything that must not be repeated. To save that round trip,
 // the front consents in advance to a COMMIT or a row change, if the statement closely follows the previous command.
 //
+// A node probes the fronts of its hosted sessions every second. It ends a session if the front does not answer, or answers
+// that it has closed the session's stream.
+//
 // # Accounts and SET GLOBAL
 //
 // Accounts and global variables belong to the home shard. After a change, the home shard's leader tells the leaders of

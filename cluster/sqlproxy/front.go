@@ -57,15 +57,16 @@ type Front struct {
 	peers  peers
 	panics sql.Server // used only to log panics
 
-	stopping atomic.Bool
-	lastID   atomic.Uint64
-	changed  chan struct{}
+	stopping   atomic.Bool
+	lastID     atomic.Uint64
+	lastSerial atomic.Uint64
+	changed    chan struct{}
 
 	mu       sync.Mutex
 	sessions map[uint64]*session
 	hosted   map[hostedKey]*hosted
-	links    map[*stream]struct{} // streams on which other nodes send to this node's receivers
-	wake     chan struct{}        // closed and replaced when the Directory has changed
+	links    map[*stream]serial // streams on which other nodes send to this node's receivers
+	wake     chan struct{}      // closed and replaced when the Directory has changed
 	copies   map[int]*sharedCopy
 }
 
@@ -75,10 +76,11 @@ func New(c Config) *Front {
 		c.leaderWait = leaderWait
 	}
 	f := &Front{config: c, changed: make(chan struct{}, 1), wake: make(chan struct{}),
-		sessions: map[uint64]*session{}, hosted: map[hostedKey]*hosted{}, copies: map[int]*sharedCopy{}, links: map[*stream]struct{}{}}
+		sessions: map[uint64]*session{}, hosted: map[hostedKey]*hosted{}, copies: map[int]*sharedCopy{}, links: map[*stream]serial{}}
 	f.ctx, f.cancel = context.WithCancel(context.Background())
 	f.peers.init(c.Dial)
-	f.lastID.Store(rand.Uint64N(sql.InternalIDMax)) // a leader may still have sessions of the node's previous process
+	f.lastID.Store(rand.Uint64N(sql.InternalIDMax))   // a leader may still have sessions of the node's previous process
+	f.lastSerial.Store(uint64(time.Now().UnixNano())) // above the serials of that process
 	f.panics.LogPanics(func(cause, stack string) {
 		c.Log.Error("[mysql] panic in a statement; its connection is closed", "cause", cause, "stack", stack)
 	})

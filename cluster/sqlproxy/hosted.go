@@ -52,6 +52,7 @@ type hosted struct {
 	replica local
 	key     hostedKey
 	from    route.NodeID // the client's node
+	serial  serial       // 0 if that is this node, or a node of 1.0.0-rc1
 	client  sql.Client
 	abort   func() // aborts a command that is waiting for its client
 
@@ -82,7 +83,7 @@ func (f *Front) host(ctx context.Context, from route.NodeID, q *call, abort func
 	if err != nil {
 		return nil, err
 	}
-	h := &hosted{front: f, replica: l, key: hostedKey{q.Shard, q.Client.ID}, from: from, client: q.Client, abort: abort, statements: map[uint32]mysql.Statement{}}
+	h := &hosted{front: f, replica: l, key: hostedKey{q.Shard, q.Client.ID}, from: from, serial: q.Serial, client: q.Client, abort: abort, statements: map[uint32]mysql.Statement{}}
 	c := &h.client
 	if c.ReadOnly = q.Access != onLeader; c.AllPrivileges { // the leader does not rely on the front's check
 		login := l.engine.Login(c.User, c.Host, c.IP)

@@ -3,6 +3,7 @@ package sqlproxy
 import (
 	"context"
 	"net"
+	"slices"
 	"sync"
 
 	"github.com/pandabeardb/panda/cluster/route"
@@ -30,6 +31,7 @@ type watched struct {
 	shard   int
 	term    uint64
 	session bool
+	serial  serial // set before the other node can learn of it
 }
 
 // A dial is an attempt to connect.
@@ -139,6 +141,19 @@ func (p *peers) withSessions() map[route.NodeID]bool {
 		}
 	}
 	return nodes
+}
+
+// closedAmong returns those of the serials that have no open stream.
+func (p *peers) closedAmong(serials []serial) []serial {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	open := map[serial]bool{}
+	for s, w := range p.used {
+		if w.serial != 0 && !s.closed.Load() {
+			open[w.serial] = true
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(serials), func(n serial) bool { return open[n] })
 }
 
 func (p *peers) closeAll() {

@@ -2,6 +2,8 @@ package sqlproxy
 
 import (
 	"context"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/pandabeardb/panda/cluster/route"
@@ -47,7 +49,12 @@ func (f *Front) watch() {
 			for node := range f.nodesWithSessions() {
 				if !probing[node] {
 					probing[node] = true
-					f.background(func() { f.probe(node, probed) })
+					f.background(func() {
+						select {
+						case probed <- probeResult{node, f.probe(node)}:
+						case <-f.ctx.Done():
+						}
+					})
 				}
 			}
 		case r := <-probed:
@@ -152,13 +159,51 @@ func (f *Front) nodesWithSessions() map[route.NodeID]bool {
 	return nodes
 }
 
-func (f *Front) probe(node route.NodeID, results chan<- probeResult) {
+// probe pings a node, and ends the sessions and links whose streams that node has closed. This node would not notice
+// otherwise: it does not read a stream during a command, and the network may have dropped the stream's end.
+//
+// The answer is never outdated. The other node records a serial before it sends it, and never uses a closed one again.
+func (f *Front) probe(node route.NodeID) error {
 	ctx, cancel := context.WithTimeout(f.ctx, probeTimeout)
 	defer cancel()
-	_, err := f.call(ctx, node, &call{Op: callPing, Shard: noShard})
-	select {
-	case results <- probeResult{node, err}:
-	case <-f.ctx.Done():
+	sessions, links := f.servedFor(node)
+	serials := slices.AppendSeq(slices.Collect(maps.Keys(sessions)), maps.Keys(links))
+	a, err := f.call(ctx, node, &call{Op: callPing, Shard: noShard, Node: node, Serials: serials})
+	if err != nil {
+		return err
+	}
+	for _, closed := range a.Closed {
+		if h := sessions[closed]; h != nil {
+			h.hangUp() // not abort: if the session has ended normally, its stream may already carry another
+		}
+		if s := links[closed]; s != nil {
+			s.close()
+		}
+	}
+	return nil
+}
+
+// servedFor returns the sessions and links that a node has opened on this one, if they have serials.
+func (f *Front) servedFor(node route.NodeID) (map[serial]*hosted, map[serial]*stream) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	sessions, links := map[serial]*hosted{}, map[serial]*stream{}
+	for _, h := range f.hosted {
+		if h.from == node && h.serial != 0 {
+			sessions[h.serial] = h
+		}
+	}
+	for s, opened := range f.links {
+		if s.node == node && opened != 0 {
+			links[opened] = s
+		}
+	}
+	return sessions, links
+}
+
+func (f *Front) answerProbe(q *call, a *answer) {
+	if q.Node == f.config.Self && len(q.Serials) > 0 {
+		a.Closed = f.peers.closedAmong(q.Serials)
 	}
 }
 

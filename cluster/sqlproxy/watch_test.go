@@ -1,0 +1,111 @@
+package sqlproxy
+
+import (
+	"net"
+	"testing"
+	"time"
+
+	"github.com/pandabeardb/panda/cluster/route"
+)
+
+// In each case, a client of node 3 has changed the row of d.t from 0 to 1 in an open transaction. The observer is on the
+// leader, node 1.
+func TestEndsOfSessions(t *testing.T) {
+	t.Parallel()
+	c := startCluster(t, time.Minute)
+	c.connect(t, 1, "root", "").expect("CREATE DATABASE d; CREATE TABLE d.t (v INT); INSERT INTO d.t VALUES (0)")
+	for _, test := range []struct {
+		name string
+		run  func(t *testing.T, c *testCluster, holder, observer *client)
+	}{
+		{"live sessions", testProbesEndNoLiveSession},
+		{"wrong node", testOnlyTheFrontAnswersForItsSessions},
+		{"abandoned link", testProbeClosesAnAbandonedLink},
+		{"lost close", testLostCloseLeavesNoSession},
+		{"restart", testRestartedFrontLeavesNoSession}, // last, because node 3 then has no port
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			holder, observer := c.connect(t, 3, "root", ""), c.connect(t, 1, "root", "")
+			observer.expect("SET innodb_lock_wait_timeout = 20; UPDATE d.t SET v = 0")
+			holder.expect("BEGIN; UPDATE d.t SET v = 1")
+			test.run(t, c, holder, observer)
+		})
+	}
+}
+
+const expectRolledBack = "SELECT v FROM d.t FOR UPDATE -> 0"
+
+// begin starts a query, and returns when the observer sees it in the given state.
+func (c *client) begin(text string, observer *client, state string) <-chan string {
+	id, result := c.query("SELECT CONNECTION_ID()"), make(chan string, 1)
+	go func() { result <- format(c.QueryContext(c.t.Context(), text)) }()
+	observer.await("SELECT state FROM information_schema.processlist WHERE id = "+id, state)
+	return result
+}
+
+func (f *Front) closeStreams() { f.peers.closeUsed(func(route.NodeID, watched) bool { return true }) }
+
+func testRestartedFrontLeavesNoSession(t *testing.T, c *testCluster, holder, observer *client) {
+	holder.begin("DO SLEEP(600)", observer, "User sleep")
+	old := c.fronts[3]
+	c.mu.Lock()
+	c.fronts[3] = New(old.config)
+	c.mu.Unlock()
+	old.Close()
+	observer.expect(expectRolledBack)
+}
+
+func testLostCloseLeavesNoSession(t *testing.T, c *testCluster, _, observer *client) {
+	c.losesClose.Store(true)
+	c.fronts[3].closeStreams()
+	c.losesClose.Store(false)
+	c.fronts[1].probe(3)
+	observer.expect(expectRolledBack)
+}
+
+func testProbeClosesAnAbandonedLink(t *testing.T, c *testCluster, _, _ *client) {
+	link := func(opened serial) *stream {
+		conn, _ := net.Pipe()
+		s := newStream(conn, 3)
+		t.Cleanup(c.fronts[1].registerLink(s, opened))
+		return s
+	}
+	inUse := serial(c.fronts[3].lastSerial.Load())
+	live, abandoned, unnumbered := link(inUse), link(inUse+1), link(0)
+	if err := c.fronts[1].probe(3); err != nil || live.closed.Load() || !abandoned.closed.Load() || unnumbered.closed.Load() {
+		t.Errorf("closed: live %v, abandoned %v, without a serial %v (%v)", live.closed.Load(), abandoned.closed.Load(), unnumbered.closed.Load(), err)
+	}
+}
+
+// Sessions open and close on pooled streams while the probes are under way.
+func testProbesEndNoLiveSession(t *testing.T, c *testCluster, holder, observer *client) {
+	stop, stopped := make(chan struct{}), make(chan struct{})
+	go func() {
+		defer close(stopped)
+		for {
+			select {
+			case <-stop:
+				return
+			default:
+				c.fronts[1].probe(3)
+			}
+		}
+	}()
+	for range 30 {
+		conn := c.connect(t, 3, "root", "")
+		conn.expect("SELECT GET_LOCK(CONNECTION_ID(), 0) -> 1\nSELECT RELEASE_LOCK(CONNECTION_ID()) -> 1\nCOMMIT RELEASE")
+	}
+	close(stop)
+	<-stopped
+	holder.expect("COMMIT")
+	observer.expect("SELECT v FROM d.t -> 1")
+}
+
+func testOnlyTheFrontAnswersForItsSessions(t *testing.T, c *testCluster, _, _ *client) {
+	for node, want := range map[route.NodeID]int{2: 0, 3: 1} {
+		a, err := c.fronts[1].call(t.Context(), node, &call{Op: callPing, Shard: noShard, Node: 3, Serials: []serial{1}})
+		if err != nil || len(a.Closed) != want {
+			t.Errorf("node %d answers %+v, %v", node, a, err)
+		}
+	}
+}
