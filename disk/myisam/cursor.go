@@ -21,7 +21,6 @@ type cursor struct {
 	bits   []byte // 8 bytes per column, for BIT values
 	lost   int64  // end of the last unreadable range
 	astray bool   // the next block boundary is unknown
-	ahead  window // for looking ahead at possible blocks
 }
 
 // Next returns the next row that is not deleted.
@@ -65,10 +64,7 @@ func (c *cursor) followed(b block, at int64) bool {
 	if b.end == c.window.size || (b.end-at)%blockUnit != 0 {
 		return b.end == c.window.size
 	}
-	if c.ahead.file == nil { // small reads that do not move the main window
-		c.ahead = window{file: c.window.file, name: c.window.name, size: c.window.size}
-	}
-	_, err := readBlock(&c.ahead, b.end)
+	_, err := readBlock(c.window.aside(), b.end)
 	return !errors.Is(err, ErrDamaged)
 }
 

@@ -84,6 +84,7 @@ func gather(w *window, b block, scratch *[]byte) ([]byte, error) {
 			break
 		}
 		at := b.next
+		w = w.aside()
 		if b, err = readBlock(w, at); err != nil {
 			return nil, err
 		}

@@ -181,14 +181,14 @@ func (e *Engine) renameFiles(from, to string) error {
 	return e.disk.SyncFolder(path.Dir(to))
 }
 
-// Optimize copies the rows of a closed table into new files, if it has deleted rows. It keeps the order of the rows and
-// the AUTO_INCREMENT counter. Unlike a repair, it changes nothing if a row is missing.
+// Optimize copies the rows of a closed table into new files, if it has deleted or fragmented rows. It keeps the order
+// of the rows and the AUTO_INCREMENT counter. Unlike a repair, it changes nothing if a row is missing.
 func (e *Engine) Optimize(t *disk.Table) error {
 	if err := e.CheckClosed(t); err != nil {
 		return err
 	}
 	h, err := ReadHeader(e.disk, t.Path+".MYI")
-	if err != nil || !e.write || !h.canChange() || h.State.FreeBytes == 0 {
+	if err != nil || !e.write || !h.canChange() || h.State.FreeBytes == 0 && h.State.Places <= h.State.Records {
 		return err
 	}
 	if linked, err := e.isLinked(t.Path); linked || err != nil { // the copy would land on the data directory's volume

@@ -437,8 +437,7 @@ func (s *store) update(offset int64, old, r *record) error {
 	}
 	s.header.State.AutoIncrement = max(s.header.State.AutoIncrement, r.number)
 	s.addSum(s.sum(r) - s.sum(old))
-	s.notifyWatchers(offset, old, false)
-	s.notifyWatchers(offset, r, true)
+	s.notifyOfUpdate(offset, old, r)
 	return nil
 }
 

@@ -237,7 +237,8 @@ func (c *changingCursor) Next() (*disk.Row, error) {
 		}
 	}
 	if c.rewrites != c.store.rewrites {
-		c.rewrites, c.window.data, c.window.chunk = c.store.rewrites, nil, chunkLookup
+		c.rewrites, c.window.chunk = c.store.rewrites, chunkLookup
+		c.window.discard()
 	}
 	var row *disk.Row
 	var err error

@@ -1,6 +1,7 @@
 package myisam
 
 import (
+	"bytes"
 	"encoding/binary"
 	"errors"
 	"slices"
@@ -13,11 +14,18 @@ type watcher struct {
 	owner  *table
 	cursor *cursor // splits records into columns
 	notify func(position int64, row *disk.Row, added bool)
+	before [][]byte // scratch space for the values of a row before an update
+}
+
+// split returns the watched columns of a record. They are valid until the next call.
+func (w *watcher) split(r *record) *disk.Row {
+	w.cursor.blobs = r.blobs
+	return w.cursor.fill(r.row)
 }
 
 // Watch calls `notify` for every existing row, and then for each row that is added or removed, until the table is
-// closed.
-// Package sql uses Watch to maintain its FULLTEXT indexes. `notify` runs under the table's lock.
+// closed. An update that changes the text of one of the columns counts as both. Package sql uses Watch to maintain its
+// FULLTEXT indexes. `notify` runs under the table's lock.
 func (t *table) Watch(columns []bool, notify func(position int64, row *disk.Row, added bool)) error {
 	s := t.store
 	s.mu.Lock()
@@ -34,7 +42,7 @@ func (t *table) Watch(columns []bool, notify func(position int64, row *disk.Row,
 		}
 		notify(c.at, row, true)
 	}
-	s.watchers = append(s.watchers, watcher{t, t.newCursor(&disk.Scan{Columns: columns}, chunkLookup), notify})
+	s.watchers = append(s.watchers, watcher{t, t.newCursor(&disk.Scan{Columns: columns}, chunkLookup), notify, make([][]byte, len(t.table.Columns))})
 	return nil
 }
 
@@ -43,8 +51,17 @@ func (p *past) Watch([]bool, func(int64, *disk.Row, bool)) error { return errors
 
 func (s *store) notifyWatchers(position int64, r *record, added bool) {
 	for _, w := range s.watchers {
-		w.cursor.blobs = r.blobs
-		w.notify(position, w.cursor.fill(r.row), added)
+		w.notify(position, w.split(r), added)
+	}
+}
+
+// notifyOfUpdate notifies the watchers whose columns have changed.
+func (s *store) notifyOfUpdate(position int64, old, r *record) {
+	for _, w := range s.watchers {
+		if copy(w.before, w.split(old).Values); !slices.EqualFunc(w.before, w.split(r).Values, bytes.Equal) {
+			w.notify(position, w.split(old), false)
+			w.notify(position, w.split(r), true)
+		}
 	}
 }
 
@@ -110,7 +127,8 @@ func (c *positionCursor) nextFound() (*disk.Row, error) {
 			return nil, nil
 		}
 		at, _ := slices.BinarySearch(positions, c.last+1)
-		c.positions, c.searched, c.rewrites, c.window.data, c.window.size = positions[at:], true, s.rewrites, nil, s.header.State.DataBytes
+		c.positions, c.searched, c.rewrites, c.window.size = positions[at:], true, s.rewrites, s.header.State.DataBytes
+		c.window.discard()
 	}
 	if len(c.positions) == 0 || c.positions[0] >= c.end {
 		return nil, nil

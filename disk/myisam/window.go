@@ -21,7 +21,23 @@ type window struct {
 	start int64
 	data  []byte // the buffered data
 	room  []byte
+	side  *window // see aside
 }
+
+// aside returns a window for small reads elsewhere in the file, which would otherwise replace a scan's large buffer.
+func (w *window) aside() *window {
+	if w.chunk <= chunkLookup {
+		return w
+	}
+	if w.side == nil {
+		w.side = &window{file: w.file, name: w.name, chunk: chunkLookup}
+	}
+	w.side.size = w.size
+	return w.side
+}
+
+// discard drops the buffered data, because the file has changed.
+func (w *window) discard() { w.data, w.side = nil, nil }
 
 // at returns n bytes of the file, which are valid until the next call.
 func (w *window) at(offset int64, n int) ([]byte, error) {

@@ -22,10 +22,10 @@ type Index struct {
 // A posting lists the rows that contain a word, in ascending order.
 type posting struct {
 	word []byte
-	rows []int64
+	rows rowSet
 }
 
-const postingBytes, positionBytes = 96, 12 // memory estimates, including the spare capacity of the lists
+const postingBytes, positionBytes = 128, 12 // memory estimates, including the spare capacity of the lists
 
 // NewIndex returns an empty index.
 func NewIndex(t *Tokenizer) *Index {
@@ -60,15 +60,12 @@ func (x *Index) updateWord(sought *posting, row int64, added bool) {
 		p, grown = &posting{word: bytes.Clone(sought.word)}, postingBytes+len(sought.word)
 		memory.Deref(x.words).ReplaceOrInsert(p)
 	}
-	switch at, has := slices.BinarySearch(p.rows, row); {
-	case added && !has:
-		if p.rows = slices.Insert(p.rows, at, row); !x.meter.Add(grown) {
-			x.words = memory.TreeRef[*posting]{}
-		}
-	case !added && has:
-		if p.rows = slices.Delete(p.rows, at, at+1); len(p.rows) == 0 {
+	if !added {
+		if p.rows.remove(row); p.rows.count == 0 {
 			memory.Deref(x.words).Delete(p)
 		}
+	} else if p.rows.add(row) && !x.meter.Add(grown) {
+		x.words = memory.TreeRef[*posting]{}
 	}
 }
 
@@ -78,7 +75,7 @@ func (x *Index) appendRows(rows []int64, word []byte, prefix bool) []int64 {
 	memory.Deref(x.words).AscendGreaterOrEqual(&posting{word: word}, func(p *posting) bool {
 		matches := x.tokenizer.matches(p.word, word, prefix)
 		if matches {
-			rows = append(rows, p.rows...)
+			rows = p.rows.appendTo(rows)
 		}
 		return matches && prefix
 	})
@@ -100,7 +97,7 @@ func (n *NaturalQuery) CountIn(x *Index) bool {
 	n.rows = x.rows
 	for i := range n.words {
 		if p, ok := memory.Deref(x.words).Get(&posting{word: n.words[i].text}); ok {
-			n.words[i].rows = len(p.rows)
+			n.words[i].rows = p.rows.count
 		}
 	}
 	return true
