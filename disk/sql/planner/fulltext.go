@@ -163,16 +163,30 @@ func (r *relation) appendSearch(paths []AccessPath) []AccessPath {
 // needsRelevance reports whether a condition is false for a relevance of 0. The condition must be one that searchOf
 // accepts.
 func (p *Planner) needsRelevance(e eval.Expression) bool {
-	switch e := e.(type) {
-	case *expressions.Comparison:
-		if _, direct := e.X.(*expressions.Match); !direct || !p.isKnown(e.Y) {
-			return false
-		}
-		p.Session.PlanTimeValues++
-		limit := e.Y.Eval(p.estimationContext())
-		return limit.Double() > 0 || limit.Double() == 0 && e.Op == ast.OpGreater
+	x, least, strictly := asLowerBound(e)
+	if x == nil {
+		return true
 	}
-	return true
+	if _, direct := x.(*expressions.Match); !direct || !p.isKnown(least) {
+		return false
+	}
+	p.Session.PlanTimeValues++
+	limit := least.Eval(p.estimationContext())
+	return limit.Double() > 0 || limit.Double() == 0 && strictly
+}
+
+// asLowerBound returns the parts of "x > least" or "x >= least", which may be written in either direction. For other
+// conditions it returns nil.
+func asLowerBound(e eval.Expression) (x, least eval.Expression, strictly bool) {
+	if e, ok := e.(*expressions.Comparison); ok {
+		switch e.Op {
+		case ast.OpGreater, ast.OpGreaterOrEqual:
+			return e.X, e.Y, e.Op == ast.OpGreater
+		case ast.OpLess, ast.OpLessOrEqual:
+			return e.Y, e.X, e.Op == ast.OpLess
+		}
+	}
+	return nil, nil, false
 }
 
 func isFulltextIndexOn(t *disk.Table, x *disk.Index, columns []*eval.Column) bool {
@@ -204,13 +218,9 @@ func (s *Select) orderByRelevance(conditions []conjunct) {
 // searchOf returns the MATCH of a condition of the form "MATCH" or "MATCH > constant". For other conditions it returns
 // nil.
 func searchOf(e eval.Expression) *expressions.Match {
-	switch e := e.(type) {
-	case *expressions.Match:
-		return e
-	case *expressions.Comparison:
-		if (e.Op == ast.OpGreater || e.Op == ast.OpGreaterOrEqual) && eval.IsConstant(e.Y) {
-			return searchOf(e.X)
-		}
+	if x, least, _ := asLowerBound(e); x != nil && eval.IsConstant(least) {
+		return searchOf(x)
 	}
-	return nil
+	m, _ := e.(*expressions.Match)
+	return m
 }

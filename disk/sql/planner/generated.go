@@ -82,12 +82,27 @@ func (k *keyPartScope) replace(operand *ast.Expr, others ...ast.Expr) {
 	}
 	column := eval.NewColumn(t.Number, at, &t.Table.Columns[at], t.form())
 	if e, err := expressions.Compile(*operand, k.scope); err != nil || !comparesLikeColumn(e.Type(), column.Type()) ||
-		ast.Find(others, func(*ast.Collate) bool { return true }) {
+		ast.Find(others, func(*ast.Collate) bool { return true }) || k.losesMeaning(*operand, e.Type()) {
 		return
 	}
 	reference := &ast.Column{Name: text}
 	column.Schema, column.Table, t.Used[at] = t.schema(), t.Alias, true
 	k.parts[reference], *operand = column, reference
+}
+
+// losesMeaning reports whether a stored value may compare unlike its expression: an ENUM or a SET also has a number, a
+// YEAR converts the other operand, and a TIME that becomes a date takes the current day.
+func (k *keyPartScope) losesMeaning(e ast.Expr, result *values.Type) bool {
+	return slices.ContainsFunc(computed.Columns(e), func(c *ast.Column) bool {
+		t, at, _ := k.findColumn(c)
+		switch t.Table.Columns[at].Type.WholeSeconds() {
+		case disk.TypeEnum, disk.TypeSet, disk.TypeYear:
+			return true
+		case disk.TypeTime:
+			return result.HasDate()
+		}
+		return false
+	})
 }
 
 func (k *keyPartScope) isVariable(c *ast.Column) bool {

@@ -1,0 +1,19 @@
+package sql_test
+
+import "testing"
+
+func TestFunctionalKeyChangesNoResult(t *testing.T) {
+	s := newHouse84(t).guest("test").Session
+	expectAnswers(t, s,
+		"CREATE TABLE plain (i INT, e ENUM('a', 'b'), s SET('a', 'b'), y YEAR, d DATE, t TIME)", "ok",
+		"INSERT INTO plain VALUES (0, 'a', 'b', 2001, '2001-01-01', '00:00:00'), (1, 'b', 'a,b', 1999, '2020-02-02', '10:00:00')", "ok")
+	for _, part := range []string{"NULLIF(e, 'a')", "NULLIF(s, 'a')", "NULLIF(y, 1999)", "IF(i > 0, d, t)", "CAST(t AS DATETIME)", "HOUR(t)", "i + 1"} {
+		expectAnswers(t, s, "SET timestamp = 1500000000", "ok", "CREATE TABLE keyed SELECT * FROM plain", "ok",
+			"ALTER TABLE keyed ADD KEY (("+part+"))", "ok", "SET timestamp = 1000000000", "ok")
+		for _, comparison := range []string{"= 0", "= 1", "= 2", "< 1", "> 'a'", "< '2002-01-01'"} {
+			where := " WHERE " + part + " " + comparison + " ORDER BY i"
+			expectAnswers(t, s, "SELECT i FROM keyed"+where, answered(s, "SELECT i FROM plain"+where))
+		}
+		expectAnswers(t, s, "DROP TABLE keyed", "ok")
+	}
+}
