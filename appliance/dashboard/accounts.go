@@ -13,9 +13,14 @@ import (
 
 // MySQL's error codes.
 const (
+	accessDenied      = 1045
+	noDatabase        = 1046
 	parseError        = 1064
+	hostNotAllowed    = 1130
 	tableAccessDenied = 1142
 	wrongValue        = 1231
+	passwordExpired   = 1862
+	accountLocked     = 3118
 )
 
 // An accountsRequest lists MySQL's accounts or the grants of one, or changes one.
@@ -174,11 +179,7 @@ func (r *accountsRequest) grant(query querier, name string) error {
 	if r.Grantable {
 		statement += " WITH GRANT OPTION"
 	}
-	// Without this mode, MySQL 5.5 would recreate a dropped account without a password. MySQL 8.4 never does, and lacks the mode.
-	_, err := query("SET sql_mode = 'NO_AUTO_CREATE_USER'")
-	if err == nil || hasCode(err, wrongValue) {
-		_, err = query(statement)
-	}
+	_, err := query(statement)
 	return err
 }
 

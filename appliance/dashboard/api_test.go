@@ -86,7 +86,8 @@ func TestAPI(t *testing.T) {
 	d.SQL(t, "GRANT SELECT ON shop.products TO clerk@localhost IDENTIFIED BY 'pass-secret', clerk@'127.0.0.1' IDENTIFIED BY 'pass-secret';"+
 		"GRANT PROCESS ON *.* TO watcher@localhost, watcher@'127.0.0.1'")
 	for name, test := range map[string]func(*testing.T, *demotest.Demo){
-		"pages": testPages, "guards": testGuards, "redis": testRedis, "sql": testSQL, "statements": testStatements, "locks": testLocks,
+		"pages": testPages, "guards": testGuards, "redis": testRedis, "sql": testSQL, "use": testUse, "cancel": testCancel, "old logins": testOldLogins,
+		"statements": testStatements, "locks": testLocks,
 		"plans": testPlansRunNoFunctions, "deadlocks": testDeadlocks, "backups": testBackups,
 		"tree": testTree, "edits": testEdits, "stale edits": testStaleEdits, "edit permissions": testEditPermissions,
 		"concurrent edits": testConcurrentEdits, "users": testUsers, "accounts": testAccounts,
@@ -138,7 +139,7 @@ func testGuards(t *testing.T, d *demotest.Demo) {
 	root.want("not the JSON", "sql", "text")
 	root.want(`"logged_in":false`, "redis", command("PING")) // a session is for one protocol
 	root.want("{}", "logout", nil)
-	for _, name := range []string{"sql", "redis", "statements", "explain", "locks", "deadlocks", "keys", "edit", "users", "accounts"} {
+	for _, name := range []string{"sql", "cancel", "redis", "statements", "explain", "locks", "deadlocks", "keys", "edit", "users", "accounts"} {
 		root.want(`"logged_in":false`, name, object{})
 		tab{t, d, ""}.want(`"logged_in":false`, name, object{})
 	}

@@ -15,14 +15,33 @@ import (
 // markup would set window.injected if a page parsed it.
 const markup = `<img src=x onerror=injected=1>`
 
-// TestBrowser drives every page of a loaded cluster in Chromium, and leaves screenshots in .cache/results/console.
-func TestBrowser(t *testing.T) {
+// browser returns a function that runs testdata/browser.cjs in Chromium, or skips the test.
+func browser(t *testing.T) func(d *demotest.Demo, args ...string) {
 	testenv.LongOnly(t)
 	chromium, node := demotest.Tool(t, "chromium"), demotest.Tool(t, "node")
 	modules := filepath.Join(demotest.Peers(t), "node_modules")
 	if _, err := os.Stat(filepath.Join(modules, "playwright-core")); err != nil {
 		t.Skip("playwright-core is not installed; PANDA_TEST=long make peers installs it")
 	}
+	return func(d *demotest.Demo, args ...string) {
+		shots := filepath.Join(testenv.Root(t), ".cache/results/console")
+		script := exec.CommandContext(t.Context(), node, append([]string{"testdata/browser.cjs", chromium, "http://" + d.Admin, shots, markup}, args...)...)
+		script.Env = append(os.Environ(), "NODE_PATH="+modules)
+		if out, err := script.CombinedOutput(); err != nil {
+			t.Errorf("%v\n%s", err, out)
+		}
+	}
+}
+
+// TestBrowserOnOneNode checks that the pages act on the database that they show, and report the server's replies.
+func TestBrowserOnOneNode(t *testing.T) {
+	drive := browser(t)
+	drive(demotest.Start(t, "--no-load"))
+}
+
+// TestBrowser drives every page of a loaded cluster in Chromium, and leaves screenshots in .cache/results/console.
+func TestBrowser(t *testing.T) {
+	drive := browser(t)
 	d := demotest.Start(t, "--nodes", "3")
 	d.SQL(t, "CREATE TABLE shop.`"+markup+"` (`"+markup+"` TEXT); INSERT INTO shop.`"+markup+"` VALUES ('"+markup+"');"+
 		"GRANT USAGE ON *.* TO guest@localhost IDENTIFIED BY 'guest', guest@'127.0.0.1' IDENTIFIED BY 'guest'")
@@ -36,10 +55,5 @@ func TestBrowser(t *testing.T) {
 	}
 	redis.Call("ACL", "SETUSER", "guest", "on", ">guest", "-@all")
 	redis.Call("CONFIG", "SET", "slowlog-log-slower-than", "100")
-	shots := filepath.Join(testenv.Root(t), ".cache/results/console")
-	script := exec.CommandContext(t.Context(), node, "testdata/browser.cjs", chromium, "http://"+d.Admin, shots, markup, d.Find(t, `kill -9 (\d+)`))
-	script.Env = append(os.Environ(), "NODE_PATH="+modules)
-	if out, err := script.CombinedOutput(); err != nil {
-		t.Errorf("%v\n%s", err, out)
-	}
+	drive(d, d.Find(t, `kill -9 (\d+)`))
 }

@@ -83,6 +83,7 @@ func New(read func() (*status.Reading, error), servers Servers, gate Gate) *Cons
 	handle(c, "edit", editKey)
 	handle(c, "users", manageUsers)
 	handle(c, "sql", runSQL)
+	handle(c, "cancel", cancelSQL)
 	handle(c, "accounts", manageAccounts)
 	handleActivity(c, "statements", c.statements)
 	handleActivity(c, "explain", c.explain)
@@ -171,7 +172,10 @@ func handleRequest[C, Request any](c *Console, name string, run func(*http.Reque
 		}
 		reply, err := run(r, client, request)
 		if err != nil {
-			_, refused := errors.AsType[*loginError](err)
+			login, refused := errors.AsType[*loginError](err)
+			if refused && refusesAccount(login.error) {
+				c.endSession(r)
+			}
 			reply = failure{err.Error(), !refused}
 		}
 		writeJSON(w, reply)

@@ -6,6 +6,7 @@
 //	GET  /console/api/overview       the last status.Report, the history and the events; no login
 //	POST /console/api/login, logout  a session for a Redis or a MySQL account
 //	POST /console/api/redis, sql     commands and statements of a session
+//	POST /console/api/cancel         interrupts the statement of the SQL box
 //	POST /console/api/keys, edit     a page of the tree of keys; one change of a key
 //	POST /console/api/users          Redis's users
 //	POST /console/api/accounts       MySQL's accounts and their grants
@@ -23,12 +24,14 @@
 //
 //  1. Without a session, the API reveals no more than /status, except that the operator can list the backups.
 //  2. A session's token travels in a header, never in a cookie, so no other page can use it.
-//  3. Fingerprints, lock waits and deadlocks need the PROCESS privilege, which is checked for each request. If the node
+//  3. Fingerprints, lock waits and deadlocks need the PROCESS privilege, which each request checks on a connection that
+//     logs in again every minute, unless the server is full. If the server refuses the account, the session ends. If the node
 //     requires logins, the console shows them and the names of hot keys only after a login, or to the operator (gate.go).
 //  4. The pages build their content from text nodes. The content security policy forbids inline
 //     code, other origins, and the assignment of markup.
 //  5. An edit replaces or removes a value only if it still equals, byte for byte, what the page has loaded. So a value
 //     that was shown in part is never overwritten (keyedit.go).
+//  6. Each request of a page names the database that the page shows, and only the server's reply reports an outcome.
 //
 // # Limits
 //

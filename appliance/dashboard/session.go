@@ -117,9 +117,13 @@ func (c *Console) login(w http.ResponseWriter, r *http.Request) {
 }
 
 func (c *Console) logout(w http.ResponseWriter, r *http.Request) {
+	c.endSession(r)
+	writeJSON(w, struct{}{})
+}
+
+func (c *Console) endSession(r *http.Request) {
 	ending := c.sessions.find(r.Header.Get(sessionHeader))
 	c.sessions.closeIf(func(s *session) bool { return s.client == ending })
-	writeJSON(w, struct{}{})
 }
 
 // A link is a connection that is used by one request at a time. Any goroutine may close it permanently.
@@ -140,14 +144,22 @@ func (l *link) open(ctx context.Context) (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := l.adopt(conn); err != nil {
+		return nil, err
+	}
+	return conn, nil
+}
+
+// adopt makes conn the link's connection, or closes it if the link is closed.
+func (l *link) adopt(conn net.Conn) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.closed {
 		conn.Close()
-		return nil, net.ErrClosed
+		return net.ErrClosed
 	}
 	l.conn = conn
-	return conn, nil
+	return nil
 }
 
 func (l *link) close() {

@@ -7,7 +7,9 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"regexp"
 	"strings"
+	"sync"
 	"time"
 	"unicode/utf8"
 
@@ -17,6 +19,7 @@ import (
 const (
 	statementTimeout = time.Minute
 	killTimeout      = 10 * time.Second // how long to wait after KILL QUERY before closing the connection
+	loginAgeMax      = time.Minute      // how long the pages may use the global privileges of a login
 	rowsMax          = 1000
 	cellMax          = 4 << 10 // bytes of a value that are shown
 	resultsMax       = 100
@@ -35,16 +38,23 @@ type sqlLink struct {
 	link
 	server func() SQLServer
 	isBox  bool
-	schema string // the last database that a request named; the SQL box selects it again after a reconnect
+	spare  *sqlLink // sends this connection's KILL if no further login is possible; may be nil
+	schema string   // the SQL box's current database, if known; it is selected again after a reconnect
 	socket net.Conn
 	open   *mysql.Conn // nil: not logged in
+	since  time.Time   // the last attempt to log in
+
+	killing sync.Mutex // held while a KILL is sent, so that it cannot hit the next statement
+	running uint32     // the connection's ID while it runs a statement, or 0
 }
 
 func newSQLClient(who credentials, s Servers) *sqlClient {
-	return &sqlClient{
+	c := &sqlClient{
 		pages: sqlLink{who: who, link: link{dial: s.MySQL}, server: s.SQL},
 		box:   sqlLink{who: who, link: link{dial: s.MySQL}, server: s.SQL, isBox: true},
 	}
+	c.box.spare = &c.pages
+	return c
 }
 
 func (c *sqlClient) connect(ctx context.Context) (account string, err error) {
@@ -64,6 +74,7 @@ func (c *sqlClient) close() {
 }
 
 func (l *sqlLink) login(ctx context.Context) (err error) {
+	l.since = time.Now()
 	if l.socket, err = l.link.open(ctx); err != nil {
 		return err
 	}
@@ -75,9 +86,7 @@ func (l *sqlLink) login(ctx context.Context) (err error) {
 		err = conn.Run(fmt.Appendf(nil, "SET NAMES utf8mb4, sql_select_limit = %d", rowsMax+1), &sqlOutput{})
 	} else {
 		defer l.server().Exclude(uint64(conn.ID))() // otherwise the pages would mostly show their own polling
-		if err = conn.Run([]byte("SET NAMES utf8mb4, autocommit = 1, sql_mode = '', lock_wait_timeout = 5"), &sqlOutput{}); err == nil {
-			err = command(conn, comSetOption, "\x01\x00") // one statement at a time, since EXPLAIN is given other users' text
-		}
+		err = configurePages(conn)
 	}
 	if err != nil {
 		l.socket.Close()
@@ -85,6 +94,47 @@ func (l *sqlLink) login(ctx context.Context) (err error) {
 	}
 	l.open = conn
 	return nil
+}
+
+func configurePages(conn *mysql.Conn) error {
+	if err := conn.Run([]byte("SET NAMES utf8mb4, autocommit = 1, sql_mode = '', lock_wait_timeout = 5"), &sqlOutput{}); err != nil {
+		return err
+	}
+	// Without this mode, a GRANT in MySQL 5.5 would recreate a dropped account without a password. MySQL 8.4 never does,
+	// and lacks the mode.
+	if err := conn.Run([]byte("SET sql_mode = 'NO_AUTO_CREATE_USER'"), &sqlOutput{}); err != nil && !hasCode(err, wrongValue) {
+		return err
+	}
+	return command(conn, comSetOption, "\x01\x00") // one statement at a time, since EXPLAIN is given other users' text
+}
+
+// another returns a link for a further connection of the same account.
+func (l *sqlLink) another() *sqlLink {
+	return &sqlLink{who: l.who, link: link{dial: l.dial}, server: l.server}
+}
+
+// renew replaces an old login, because a connection keeps its global privileges after REVOKE and DROP USER. If the
+// server has no connection to spare, the old one stays: the pages are needed most when the server is full.
+func (l *sqlLink) renew(ctx context.Context) error {
+	l.busy.Lock()
+	defer l.busy.Unlock()
+	if l.open == nil || time.Since(l.since) < loginAgeMax {
+		return nil
+	}
+	next := l.another()
+	if err := next.login(context.WithoutCancel(ctx)); refusesAccount(err) {
+		return &loginError{err}
+	} else if err == nil && l.adopt(next.socket) == nil {
+		l.open.Close()
+		l.open, l.socket = next.open, next.socket
+	}
+	l.since = next.since
+	return nil
+}
+
+// refusesAccount reports whether a login failed because the account or its password is no longer valid.
+func refusesAccount(err error) bool {
+	return hasCode(err, accessDenied) || hasCode(err, hostNotAllowed) || hasCode(err, passwordExpired) || hasCode(err, accountLocked)
 }
 
 // command sends a command whose reply is one packet.
@@ -105,21 +155,23 @@ func (l *sqlLink) run(ctx context.Context, schema, statements string) (out sqlOu
 		if err := l.login(ctx); err != nil {
 			return out, &loginError{err}
 		}
-		schema = cmp.Or(schema, l.schema)
+		schema, l.schema = cmp.Or(schema, l.schema), ""
 	}
-	if l.isBox && schema != "" {
-		l.schema = schema
+	if schema == l.schema { // in a cluster, selecting it again would count as a use by the open transaction
+		schema = ""
 	}
 	ctx, cancel := context.WithTimeout(ctx, statementTimeout)
 	defer cancel()
 	killed := make(chan struct{})
-	id := l.open.ID
+	l.setRunning(l.open.ID)
 	stop := context.AfterFunc(ctx, func() {
 		defer close(killed)
-		l.kill(id)
+		_ = l.kill() // if it fails, the connection's deadline ends the wait
 	})
 	if err = l.socket.SetDeadline(time.Now().Add(statementTimeout + killTimeout)); err == nil && schema != "" {
-		err = command(l.open, comInitDB, schema)
+		if err = command(l.open, comInitDB, schema); err == nil && l.isBox {
+			l.schema = schema
+		}
 	}
 	if err == nil {
 		err = l.open.Run([]byte(statements), &out)
@@ -127,27 +179,77 @@ func (l *sqlLink) run(ctx context.Context, schema, statements string) (out sqlOu
 	if !stop() {
 		<-killed // otherwise the KILL could hit the next statement
 	}
+	l.setRunning(0)
 	if _, answered := errors.AsType[*mysql.Error](err); err != nil && !answered {
 		l.socket.Close()
-		l.open, err = nil, fmt.Errorf("the connection was lost, and with it any open transaction: %w", err)
-	} else if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) {
+		l.open = nil
+		return out, fmt.Errorf("the connection was lost, and with it any open transaction; the statement may still take effect: %w", err)
+	}
+	if hasCode(err, noDatabase) { // it was dropped, and may have been created again
+		l.schema = ""
+	}
+	if l.isBox && mayUse.MatchString(statements) {
+		l.schema = l.readSchema()
+		out.Schema = l.schema
+	}
+	if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		err = fmt.Errorf("%w; the console limits a statement to %v", err, statementTimeout)
 	}
 	return out, err
 }
 
-// kill ends a connection's statement. If that fails, the connection's deadline ends the wait.
-func (l *sqlLink) kill(id uint32) {
-	killer := sqlLink{who: l.who, link: link{dial: l.dial}, server: l.server}
-	if killer.login(context.Background()) == nil {
-		_ = killer.socket.SetDeadline(time.Now().Add(killTimeout))
-		_ = killer.open.Run(fmt.Appendf(nil, "KILL QUERY %d", id), &sqlOutput{})
-		killer.open.Close()
+// mayUse matches text that may have a USE statement. Only such text is followed by readSchema, which resets the
+// connection's warnings.
+var mayUse = regexp.MustCompile(`(?i)(^|[;/!\d\n])[[:space:]]*use\b`)
+
+// readSchema returns the connection's current database, or "".
+func (l *sqlLink) readSchema() string {
+	var out sqlOutput
+	if l.open.Run([]byte("SELECT DATABASE() AS name LIMIT 1"), &out) != nil {
+		return ""
 	}
+	return out.Results[0].cell(out.Results[0].Rows[0], "name")
+}
+
+func (l *sqlLink) setRunning(id uint32) {
+	l.killing.Lock()
+	defer l.killing.Unlock()
+	l.running = id
+}
+
+// kill interrupts the running statement, if there is one. Only that statement's reply tells whether it took effect.
+func (l *sqlLink) kill() error {
+	l.killing.Lock()
+	defer l.killing.Unlock()
+	if l.running == 0 {
+		return nil
+	}
+	statement, killer := fmt.Sprint("KILL QUERY ", l.running), l.another()
+	err := killer.login(context.Background())
+	if err == nil {
+		defer killer.open.Close()
+		_ = killer.socket.SetDeadline(time.Now().Add(killTimeout))
+		return killer.open.Run([]byte(statement), &sqlOutput{})
+	}
+	if l.spare != nil {
+		_, err = l.spare.run(context.Background(), "", statement)
+	}
+	return err
+}
+
+// cancelSQL interrupts the statement of the SQL box.
+func cancelSQL(_ context.Context, c *sqlClient, _ struct{}) (any, error) {
+	if err := c.box.kill(); err != nil {
+		return nil, errors.New("the statement could not be cancelled: " + err.Error()) // not a loginError, which would log the page out
+	}
+	return struct{}{}, nil
 }
 
 // query runs one statement and returns its result.
 func (l *sqlLink) query(ctx context.Context, schema, statement string) (*sqlResult, error) {
+	if err := l.renew(ctx); err != nil {
+		return nil, err
+	}
 	out, err := l.run(ctx, schema, statement)
 	if err != nil {
 		return nil, err
@@ -166,6 +268,8 @@ func runSQL(ctx context.Context, c *sqlClient, r sqlRequest) (any, error) {
 	l := &c.pages
 	if r.Box {
 		l = &c.box
+	} else if err := l.renew(ctx); err != nil {
+		return nil, err
 	}
 	began := time.Now()
 	out, err := l.run(ctx, r.Schema, r.Statement)
@@ -198,6 +302,7 @@ type sqlOutput struct {
 	Omitted int          `json:"omitted_results"`
 	Stopped string       `json:"stopped,omitempty"` // the error after the last result
 	Seconds float64      `json:"seconds"`
+	Schema  string       `json:"schema,omitempty"` // the SQL box's database after a USE
 
 	current *sqlResult
 	bytes   int

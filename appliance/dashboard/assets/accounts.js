@@ -1,7 +1,7 @@
 // MySQL's accounts with their grants, and Redis's users.
 
 import { logOut, post, sql, withLogin } from "./api.js";
-import { ask, button, empty, errorNotice, field, fill, h, item, itemList, select, table } from "./dom.js";
+import { ask, button, dialog, empty, errorNotice, field, fill, h, item, itemList, select, table } from "./dom.js";
 import { binary, printable } from "./format.js";
 import { highlight } from "./tables.js";
 
@@ -34,13 +34,14 @@ export const mysqlAccounts = withLogin("mysql", async (root, page) => {
 
   async function show(account) {
     const turn = detail.turn = Symbol(), name = nameOf(account);
+    fill(detail); // the buttons belong to the previous account
     const reload = () => name === page.user ? logOut("mysql") : load(name); // the session knows only the old password
     const setPassword = () => {
       const password = passwordFields();
       ask("Password of " + name, password, "Save", () => send(account, "password", { password: password.read() }).then(reload));
     };
     const drop = () => ask("Drop the account", [h("pre", name), h("p", "Its open connections continue until they end.")], "Drop", () => send(account, "drop").then(reload));
-    const revoke = grant => ask("Revoke from " + name, h("pre", grant.text), "Revoke", () => send(account, "revoke", { grant: grant.text }).then(() => show(account)));
+    const revoke = grant => ask("Revoke from " + name, h("pre", grant.text), "Revoke", () => send(account, "revoke", { grant: grant.text }).then(() => load(name)));
     const content = await send(account, "grants").then(({ grants, privileges }) => [
       h("div.boxed", table([{ name: "Grant", kind: "long", cell: g => highlight(g.text) },
         { name: "Action", cell: g => g.revocable && button("Revoke", () => revoke(g), "plain.danger") }], grants)),
@@ -55,7 +56,7 @@ export const mysqlAccounts = withLogin("mysql", async (root, page) => {
     const [tableName, boxes, grantable] = [textInput("", { required: false, placeholder: "All tables" }), h("div.checks", privileges.map(checkbox)), checkbox("WITH GRANT OPTION")];
     ask("Grant to " + nameOf(account), [field("Database", database), field("Table", tableName), boxes, grantable], "Grant", () => send(account, "grant", {
       database: database.value, table: tableName.value, grantable: grantable.control.checked, privileges: [...boxes.querySelectorAll(":checked")].map(box => box.value),
-    }).then(() => show(account)));
+    }).then(() => load(nameOf(account))));
   }
 
   function create() {
@@ -81,9 +82,12 @@ export const redisUsers = withLogin("redis", async (root, page) => {
 
   async function send(name, action, more) {
     const reply = await post("redis", "users", { name, action, ...more });
-    if (atob(name) === binary(page.user) && action !== "rules") return logOut("redis"); // the session knows only the old password
     unsaved.hidden = !reply.unsaved;
     fill(unsaved, h("strong", "A restart can undo this change."), reply.unsaved.includes("not configured to use an ACL file") ? keepAdvice : "ACL SAVE failed: " + reply.unsaved);
+    if (atob(name) === binary(page.user) && action !== "rules") { // the session knows only the old password
+      if (reply.unsaved) dialog("narrow", "The password is not saved", unsaved);
+      return logOut("redis");
+    }
     await load().catch(error => fill(list, errorNotice(error)));
   }
 

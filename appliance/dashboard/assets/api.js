@@ -89,12 +89,14 @@ export const withLogin = (protocol, render) => async (root, page) => {
     field("User", name), field("Password", password), result, h("button.primary", "Log in")));
 };
 
-// words splits a command line as redis-cli does: "…" has escapes, and '…' has none.
+// words splits a command line as redis-cli does. A quote may open inside a word, and must close at the word's end.
+// "…" has C's escapes, and '…' has only \'.
 export function words(line) {
   const escapes = { n: "\n", r: "\r", t: "\t", b: "\b", a: "\x07" };
-  const unescape = text => text.replace(/\\x([0-9a-f]{2})|\\(.)/gis, (_, hex, c) => hex ? String.fromCharCode(parseInt(hex, 16)) : escapes[c] ?? c);
-  return [...binary(line).matchAll(/"((?:[^"\\]|\\.)*)"|'([^']*)'|([^ \t"'][^ \t]*)|["']/gs)].map(([, double, single, bare]) => {
-    if ((double ?? single ?? bare) === undefined) throw new Error("A quote is not closed.");
-    return double === undefined ? single ?? bare : unescape(double);
+  const unescape = text => text.replace(/\\x([0-9a-fA-F]{2})|\\(.)/gs, (_, hex, c) => hex ? String.fromCharCode(parseInt(hex, 16)) : escapes[c] ?? c);
+  const word = /(?=[^ \t])([^ \t"']*)(?:"((?:[^"\\]|\\.)*)"|'((?:[^'\\]|\\'|\\(?!'))*)')?([^ \t]?)/gs;
+  return [...binary(line).matchAll(word)].map(([, bare, double = "", single = "", excess]) => {
+    if (excess) throw new Error("A quote is not closed, or no space follows it.");
+    return bare + unescape(double) + single.replaceAll("\\'", "'");
   });
 }

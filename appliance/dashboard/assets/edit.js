@@ -10,6 +10,8 @@ function send({ db, name, type }, action, { element = "", old = "", value = "", 
   return post("redis", "edit", { db, key: btoa(name), type, action, element: btoa(element), old: btoa(old), value: btoa(value), fields: fields.map(f => btoa(f)), ttl });
 }
 
+const askIn = (db, title, ...rest) => ask(`${title} in db ${db}`, ...rest);
+
 const asText = raw => raw.includes("\r") ? null : decode(raw); // a text area would change line ends
 const asHex = raw => Array.from(raw, c => c.charCodeAt(0).toString(16).padStart(2, "0")).join(" ");
 
@@ -82,40 +84,40 @@ export function createKey(db, created) {
   const change = type => fill(content, Object.values(inputs = elementInputs[type]()));
   const type = select("Type of the key", Object.keys(elementInputs).map(t => [t, t]), "string", change);
   change("string");
-  ask("New key", [name, field("Type", type), content, ttl], "Create", async () => {
+  askIn(db, "New key", [name, field("Type", type), content, ttl], "Create", async () => {
     if (name.read() === "") throw new Error("The key needs a name.");
     await send({ db, name: name.read(), type: type.value }, "create", readAll({ ...inputs, ttl }));
-    created(name.read());
+    created(db, name.read());
   });
 }
 
 export function addElement(key) {
   const inputs = elementInputs[key.type]();
   const end = select("Position", [["add", "At the tail"], ["prepend", "At the head"]], "add", () => {});
-  ask("Add to the " + key.type, [Object.values(inputs), key.type === "list" && end], "Add", () => send(key, end.value, readAll(inputs)).then(key.reload));
+  askIn(key.db, "Add to the " + key.type, [Object.values(inputs), key.type === "list" && end], "Add", () => send(key, end.value, readAll(inputs)).then(key.reload));
 }
 
 export function changeElement(key, target) {
   const input = key.type === "zset" ? scoreField(target.old) : bytesField("Value", target.old, 10);
   const note = key.type === "string" && key.db === 0 && h("p.muted", "Like SET, saving resets the flags that a memcache client has stored with the item.");
-  ask("Edit", [target.element !== undefined && h("pre", printable(target.element)), input, note], "Save", async () => {
+  askIn(key.db, "Edit", [target.element !== undefined && h("pre", printable(target.element)), input, note], "Save", async () => {
     if (input.read() !== target.old) await send(key, "set", { ...target, value: input.read() });
     await key.reload();
   });
 }
 
 export function removeElement(key, target) {
-  ask("Remove from the " + key.type, h("pre", printable(key.type === "list" ? target.old : target.element)), "Remove", () => send(key, "remove", target).then(key.reload));
+  askIn(key.db, "Remove from the " + key.type, h("pre", printable(key.type === "list" ? target.old : target.element)), "Remove", () => send(key, "remove", target).then(key.reload));
 }
 
 export function renameKey(key, renamed) {
   const name = bytesField("Name", key.name);
-  ask("Rename the key", name, "Rename", () => send(key, "rename", { value: name.read() }).then(() => renamed(name.read())));
+  askIn(key.db, "Rename the key", name, "Rename", () => send(key, "rename", { value: name.read() }).then(() => renamed(name.read())));
 }
 
 export function expireKey(key, seconds) {
   const ttl = ttlField(seconds);
-  ask("Time to live", ttl, "Save", () => send(key, "expire", readAll({ ttl })).then(key.reload));
+  askIn(key.db, "Time to live", ttl, "Save", () => send(key, "expire", readAll({ ttl })).then(key.reload));
 }
 
-export const deleteKey = (key, deleted) => ask("Delete the key", h("pre", printable(key.name)), "Delete", () => send(key, "delete").then(deleted));
+export const deleteKey = (key, deleted) => askIn(key.db, "Delete the key", h("pre", printable(key.name)), "Delete", () => send(key, "delete").then(deleted));

@@ -62,9 +62,17 @@ export const keys = withLogin("redis", async (root, page) => {
     else draw();
   }
 
+  // Each choice has its own pane, so that a late reply about an earlier key changes nothing on the page.
   function choose(name) {
+    const pane = h("div.stack.boxed");
     chosen = name;
-    showKey(detail, { db: search.db, name, moved: to => { if ((chosen = to) !== null) choose(to); restart(); } });
+    fill(detail, pane);
+    if (name === null) return fill(pane, empty("No key is selected", "Choose one from the tree. The arrow keys move through it."));
+    const moved = to => {
+      if (pane.isConnected && (chosen = to) !== null) choose(to);
+      restart();
+    };
+    showKey(pane, { db, name, moved });
   }
 
   function rows(folder, depth) {
@@ -100,11 +108,11 @@ export const keys = withLogin("redis", async (root, page) => {
       top.cursor && button("Scan more", () => load(top)));
   }
 
-  const create = () => createKey(db, name => { restart(); choose(name); });
-  fill(root, form("toolbar", restart, await databaseSelect(db, value => { db = value; restart(); }),
+  const create = () => createKey(db, (createdIn, name) => { restart(); if (createdIn === db) choose(name); });
+  fill(root, form("toolbar", restart, await databaseSelect(db, value => { db = value; choose(null); restart(); }),
     select("Type", [["", "All types"], ...Object.keys(types).map(t => [t, t])], "", value => { type = value; restart(); }),
     pattern, h("button.primary", "Find"), button("New key", create), page.account), h("div.split", h("div.card.flush", list, footer), detail));
-  fill(detail, empty("No key is selected", "Choose one from the tree. The arrow keys move through it."));
+  choose(null);
   const loading = restart();
   if (page.parameters.has("key")) choose(atob(page.parameters.get("key")));
   await loading;

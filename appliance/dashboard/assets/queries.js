@@ -90,7 +90,11 @@ const bigKeys = withLogin("redis", async (root, page) => {
   const [list, progress] = [h("div"), h("span.muted.grow")];
   const more = button("Scan more", () => scan(state));
   let state;
-  const restart = db => scan(state = { db, cursor: "0", seen: 0, largest: [] });
+  function restart(db) {
+    fill(list);
+    fill(progress);
+    scan(state = { db, cursor: "0", seen: 0, largest: [] });
+  }
   async function scan(s) {
     more.hidden = true;
     try {
@@ -111,7 +115,7 @@ const bigKeys = withLogin("redis", async (root, page) => {
       } while (s.cursor !== "0" && s.seen < end);
       more.hidden = s.cursor === "0";
     } catch (error) {
-      fill(list, errorNotice(error));
+      if (s === state) fill(list, errorNotice(error));
     }
   }
   fill(root, h("div.toolbar", h("h2", "Big keys"), progress, more, await databaseSelect(0, restart), page.account), h("div.card.flush", list));

@@ -27,7 +27,7 @@ export const tables = withLogin("mysql", async (root, page) => {
   let schema = schemas.find(name => !systemSchemas.includes(name)) ?? schemas.at(-1);
   const virtual = !schemas.includes(keySchema);
   const [list, tabs, view] = [itemList("Tables"), h("div.tabs"), h("div")];
-  const box = sqlBox(() => schema, page);
+  const box = sqlBox(() => schema, follow, page);
   let chosen = null, tab = "SQL";
 
   function show() {
@@ -43,6 +43,7 @@ export const tables = withLogin("mysql", async (root, page) => {
   async function listTables() {
     const listed = schema;
     [chosen, tab] = [null, "SQL"];
+    fill(list);
     show();
     try {
       const rows = virtual && listed === keySchema ? [["items"], ["keys"]] : (await sql("SHOW TABLE STATUS FROM " + quote(listed))).rows;
@@ -53,12 +54,20 @@ export const tables = withLogin("mysql", async (root, page) => {
         show();
       }, h("span.mono", { title: name }, name), h("span.muted", engine === null ? "view" : estimate && count(Number(estimate))))));
     } catch (error) {
-      fill(list, errorNotice(error));
+      if (listed === schema) fill(list, errorNotice(error));
     }
   }
 
+  // follow moves the selector to the database that a USE has chosen.
+  function follow(name) {
+    if (![...selector.options].some(option => option.value === name)) selector.append(h("option", { value: name }, name));
+    selector.value = schema = name;
+    listTables();
+  }
+
   const options = [...schemas.map(name => [name, name]), ...virtual ? [[keySchema, keySchema + " (the keys)"]] : []];
-  fill(root, h("div.toolbar", select("Database", options, schema, value => { schema = value; listTables(); }), button("Refresh", listTables), page.account),
+  const selector = select("Database", options, schema, value => { schema = value; listTables(); });
+  fill(root, h("div.toolbar", selector, button("Refresh", listTables), page.account),
     h("div.split.slim", h("div.card.flush", h("div.toolbar", h("h3.grow", "Table"), h("span.muted", "rows, about")), list), h("div.card.stack", tabs, view)));
   await listTables();
 });
@@ -88,11 +97,16 @@ async function showStructure(root, chosen) {
 // rollBack keeps a closed tab's transaction from holding its locks until the session expires.
 const rollBack = () => post("mysql", "sql", { statement: "ROLLBACK; UNLOCK TABLES", box: true }, { keepalive: true }).catch(() => {});
 
-function sqlBox(schema, page) {
+// sqlBox starts each run in the database that `schema` returns, and reports a USE to `follow`.
+function sqlBox(schema, follow, page) {
   const output = h("div.stack.boxed", { "aria-live": "polite" });
   const run = h("button.primary", "Run");
-  const cancel = button("Cancel", () => running.abort());
-  let running = null, used = null;
+  const cancel = button("Cancel", () => {
+    const note = running;
+    fill(note, h("p.muted", "Cancelling…"));
+    post("mysql", "cancel").catch(error => fill(note, errorNotice(error)));
+  });
+  let running = null; // the note that is shown until the reply arrives
   const input = h("textarea", {
     value: draft, "aria-label": "SQL", placeholder: "SELECT …", spellcheck: false, autocapitalize: "none", oninput: () => draft = input.value,
     onkeydown: event => event.key === "Enter" && (event.ctrlKey || event.metaKey) && submit(),
@@ -100,18 +114,18 @@ function sqlBox(schema, page) {
   async function submit() {
     const statement = input.value.slice(input.selectionStart, input.selectionEnd).trim() || input.value.trim();
     if (!statement || running) return;
-    running = new AbortController();
+    const started = schema();
+    running = h("div", h("p.muted", "Running…"));
     addEventListener("pagehide", rollBack);
     [run.disabled, cancel.hidden] = [true, false];
-    fill(output, h("p.muted", "Running…"));
+    fill(output, running);
     try {
-      const request = { statement, box: true, schema: schema() === used ? "" : schema() }; // a USE in the box stays in effect until another database is chosen
-      const reply = await post("mysql", "sql", request, { signal: AbortSignal.any([running.signal, page.signal]) });
-      used = schema();
+      const reply = await post("mysql", "sql", { statement, box: true, schema: started }, { signal: page.signal });
+      if (reply.schema && reply.schema !== started && schema() === started) follow(reply.schema);
       fill(output, reply.results.map(showResult), reply.omitted_results > 0 && h("p.muted", `${plural(reply.omitted_results, "more result")} not shown.`),
-        reply.stopped && errorNotice(reply.stopped), h("p.muted", "Took " + seconds(reply.seconds)));
+        reply.stopped && errorNotice(reply.stopped), h("p.muted", `Took ${seconds(reply.seconds)} in ${reply.schema ?? started}`));
     } catch (error) {
-      fill(output, errorNotice(error.name === "AbortError" ? "The statement was cancelled." : error));
+      fill(output, errorNotice(error));
     }
     [running, run.disabled, cancel.hidden] = [null, false, true];
   }

@@ -42,7 +42,7 @@ export const typeBadge = type => h("span.badge." + (Object.hasOwn(types, type) ?
 
 // showKey calls `moved` with the key's new name, or with null once it is deleted.
 export async function showKey(root, { db, name, moved }) {
-  const turn = root.turn = Symbol(); // show the key that was chosen last, even if replies arrive out of order
+  const turn = root.turn = Symbol(); // show the value that was requested last, even if replies arrive out of order
   const run = (command, ...args) => redis(db, command, name, ...args);
   const reload = () => showKey(root, { db, name, moved });
   const title = h("h2.mono.wrap.grow", printable(name));

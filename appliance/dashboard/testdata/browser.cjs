@@ -1,4 +1,4 @@
-// Drives the console of `panda demo --nodes 3`. TestBrowser runs it.
+// Drives the console of `panda demo --nodes 3` for TestBrowser, or, without a third node, of `panda demo` for TestBrowserOnOneNode.
 const assert = require("node:assert");
 const { chromium } = require("playwright-core");
 
@@ -294,6 +294,70 @@ async function edits(user, other) {
   }
 }
 
+// databases checks that statements and edits reach the database that the page shows.
+async function databases(user) {
+  const { page, go, see } = user;
+  const selector = page.getByLabel("Database", { exact: true });
+  const isIn = async name => {
+    await runSQL(user, "SELECT CONCAT('in ', DATABASE(), '.') AS place");
+    assert.equal(await page.locator("td", { hasText: /^in / }).innerText(), `in ${name}.`);
+  };
+  await go("data/tables", "orders");
+  await isIn("shop");
+  await selector.selectOption("mysql");
+  await runSQL(user, "typo");
+  await see("ERROR 1064");
+  await selector.selectOption("shop");
+  await isIn("shop");
+  await runSQL(user, "SELECT SLEEP(50) AS slept");
+  await selector.selectOption("mysql");
+  const slept = page.locator("th", { hasText: "slept" }).or(page.getByText("ERROR 1317"));
+  for (let i = 0; i < 20 && !await slept.isVisible(); i++) { // the first Cancel may arrive before the statement
+    await page.getByRole("button", { name: "Cancel", includeHidden: true }).evaluate(button => button.hidden || button.click());
+    await page.waitForTimeout(250);
+  }
+  assert(await slept.isVisible(), "the cancelled statement's own reply is shown");
+  await isIn("mysql");
+  await runSQL(user, "USE shop");
+  await see("orders");
+  assert.equal(await selector.inputValue(), "shop");
+  await isIn("shop");
+}
+
+// keyDatabases needs a single node, since a cluster has only db 0.
+async function keyDatabases(user) {
+  const { page, go, see, click, submit } = user;
+  const redis = (db, ...command) => page.evaluate(async ([db, command]) => (await import("/console/api.js")).redis(db, ...command), [db, command]);
+  await go("data/keys", "bestsellers");
+  for (const db of [0, 1]) await redis(db, "SET", "twin", "value of " + db);
+  await findKey(user, "twin", "value of 0");
+  await page.getByLabel("Database", { exact: true }).selectOption("1");
+  assert.equal(await page.getByRole("button", { name: "Delete" }).count(), 0);
+  await findKey(user, "twin", "value of 1");
+  await click("Delete");
+  await see("Delete the key in db 1");
+  await submit("Delete");
+  assert.deepEqual([await redis(0, "GET", "twin"), await redis(1, "GET", "twin")], ["value of 0", null]);
+}
+
+async function quotes({ page }) {
+  const split = line => page.evaluate(line => import("/console/api.js").then(api => api.words(line)).catch(() => "refused"), line);
+  for (const [line, want] of [
+    ['DEL "user":1', "refused"], ["a 'b'c", "refused"], ['a b"c', "refused"], ["a 'b\\'", "refused"], ['a "b""c"', "refused"],
+    ['l name="a b"', ["l", "name=a b"]], ["l 'it\\'s' 'a\\b'", ["l", "it's", "a\\b"]], ['"" \t"\\x41\\X41\\n\\"" a\\b', ["", 'AX41\n"', "a\\b"]],
+  ]) assert.deepEqual(await split(line), want, line);
+}
+
+// ownPassword changes the password of the session's user, on a node without an aclfile.
+async function ownPassword({ page, go, see, click, type }) {
+  await go("accounts/redis", "no password");
+  await click("Password");
+  for (const label of ["New password", "Repeat it"]) await type(label, "secret");
+  await click("Save");
+  await see("Log in to Redis");
+  await see("A restart can undo");
+}
+
 async function keyboard({ page, go, see }) {
   await go("overview", "Memory for keys");
   await page.keyboard.press("3");
@@ -310,9 +374,20 @@ async function keyboard({ page, go, see }) {
   await page.getByRole("heading", { name: "user:10" }).waitFor();
 }
 
-(async () => {
-  const browser = await chromium.launch({ executablePath, args: ["--disable-gpu", "--disable-quic"] });
-  const desktop = { viewport: { width: 1360, height: 860 } };
+const desktop = { viewport: { width: 1360, height: 860 } };
+
+async function oneNode(browser) {
+  for (const scenario of [databases, keyDatabases, quotes, ownPassword]) {
+    const user = await open(browser, scenario.name, desktop);
+    user.page.setDefaultTimeout(20000);
+    await user.go("overview", "Memory for keys");
+    await scenario(user).catch(error => problems.push(error.stack));
+    await user.shot("end");
+    await user.page.close();
+  }
+}
+
+async function threeNodes(browser) {
   const light = await open(browser, "desktop", desktop);
   const dark = await open(browser, "dark", { ...desktop, colorScheme: "dark" });
   const phone = await open(browser, "phone", { viewport: { width: 390, height: 844 }, isMobile: true, hasTouch: true, colorScheme: "dark" });
@@ -320,6 +395,7 @@ async function keyboard({ page, go, see }) {
   try {
     for (const user of [light, phone]) await tour(user);
     await keyboard(dark);
+    await databases(spare);
     await edits(light, dark);
     await blocks(spare, dark, [light, phone]);
     await deadlock(spare, dark);
@@ -337,6 +413,11 @@ async function keyboard({ page, go, see }) {
     problems.push(error.stack);
     for (const user of [light, dark, phone, spare]) await user.shot("failed");
   }
+}
+
+(async () => {
+  const browser = await chromium.launch({ executablePath, args: ["--disable-gpu", "--disable-quic"] });
+  await (thirdNode ? threeNodes : oneNode)(browser);
   await browser.close();
   console.log(problems.join("\n"));
   process.exit(problems.length ? 1 : 0);
