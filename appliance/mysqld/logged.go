@@ -58,7 +58,7 @@ func (e *Engine) openLogs(dir string) error {
 		}
 		return err
 	}
-	e.logs.Store = func(statement string) error { return e.RunInternal("SET lock_wait_timeout=1; " + statement) }
+	e.logs.Store = e.storeLogEntry
 	e.logs.Failed = func(err error) { e.log.Error("a statement could not be logged", "error", err) }
 	use := func() {
 		output := strings.Split(v.Text("log_output"), ",")
@@ -80,6 +80,14 @@ func (e *Engine) openLogs(dir string) error {
 	}
 	use()
 	return nil
+}
+
+func (e *Engine) storeLogEntry(insert string) error {
+	err := e.RunInternal("SET lock_wait_timeout=1; " + insert)
+	if refused, ok := errors.AsType[*errno.Error](err); ok && refused.Code == errno.LockWaitTimeout {
+		return querylog.ErrLocked
+	}
+	return err
 }
 
 // canAppendTo reports whether a file can be written or created, without doing either.

@@ -6,6 +6,7 @@ import (
 	"net"
 	"sync"
 
+	"github.com/pandabeardb/panda/appliance/querylog"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/variables"
 	"github.com/pandabeardb/panda/wire/mysql"
@@ -79,7 +80,8 @@ func (e *Engine) flushHosts() {
 	e.resolver.flush()
 }
 
-// Aborted counts a client that left without a login, and logs it if log_warnings is above 1.
+// Aborted counts a client that left without a login. A refused login goes to the general log, and to the error log if
+// log_warnings is above 1.
 func (e *Engine) Aborted(host, ip string, why error) {
 	e.Status().Add(variables.AbortedConnects, 1)
 	var refused *errno.Error
@@ -87,7 +89,10 @@ func (e *Engine) Aborted(host, ip string, why error) {
 		if e.limitsHostErrors() {
 			e.hostErrors.add(ip)
 		}
-	} else if e.Variables().Number("log_warnings") > 1 {
+		return
+	}
+	e.logs.Command(&querylog.Client{Host: host, IP: ip}, "Connect", refused.Text, "utf8")
+	if e.Variables().Number("log_warnings") > 1 {
 		e.log.Warn("[mysql] "+refused.Text, "host", host)
 	}
 }

@@ -13,4 +13,5 @@
 //
 //  1. While both logs are off, the cost per command is reading one integer.
 //  2. A failure to write a log never keeps a statement from running.
+//  3. While the log tables are locked, entries wait in memory, in order. Clients wait only for the first attempt.
 package querylog

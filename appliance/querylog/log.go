@@ -35,16 +35,17 @@ type Log struct {
 	Head string
 	// Open opens a file for appending.
 	Open func(name string) (io.WriteCloser, error)
-	// Store runs an INSERT into a log's table.
+	// Store runs an INSERT into a log's table. It returns ErrLocked if it has waited in vain for a lock.
 	Store func(statement string) error
-	// Failed is called when a log cannot be written. It is not called again until the settings change.
+	// Failed is called for the first, tenth, hundredth and so on of the entries lost since the settings changed.
 	Failed func(err error)
 
 	on       atomic.Uint32 // a bit for each enabled log
 	mu       sync.Mutex
 	settings Settings
 	files    [2]file
-	reported bool // Failed has been called
+	tables   tableQueue
+	lost     atomic.Uint64 // entries
 }
 
 const (
@@ -64,7 +65,8 @@ type file struct {
 func (l *Log) Use(s Settings) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.settings, l.reported = s, false
+	l.settings = s
+	l.lost.Store(0)
 	on := uint32(0)
 	if s.General && (s.Files || s.Tables) {
 		on |= 1 << general
@@ -86,7 +88,10 @@ func (l *Log) close(log int, used bool, name string) {
 }
 
 // Close closes both logs.
-func (l *Log) Close() { l.Use(Settings{}) }
+func (l *Log) Close() {
+	l.Use(Settings{})
+	l.closeTables()
+}
 
 // General reports whether the general log is on. Slow does the same for the slow log.
 func (l *Log) General() bool { return l.on.Load()&(1<<general) != 0 }
@@ -102,7 +107,6 @@ func (l *Log) Command(c *Client, command, text, charset string) {
 	}
 	now := time.Now()
 	l.mu.Lock()
-	defer l.mu.Unlock()
 	if l.settings.Files {
 		l.write(general, l.settings.GeneralFile, func(f *file) string {
 			stamp := "\t"
@@ -112,7 +116,9 @@ func (l *Log) Command(c *Client, command, text, charset string) {
 			return fmt.Sprintf("%s\t%5d %s\t%s\n", stamp, c.ID, command, text)
 		})
 	}
-	if l.settings.Tables {
+	tables := l.settings.Tables
+	l.mu.Unlock()
+	if tables {
 		l.store("INSERT INTO mysql.general_log (event_time, user_host, thread_id, server_id, command_type, argument) VALUES ("+
 			"FROM_UNIXTIME(%d), %s, %d, @@server_id, '%s', %s)", now.Unix(), literal(c.who(), "utf8"), c.ID, command, literal(text, charset))
 	}
@@ -137,7 +143,6 @@ func (l *Log) Statement(c *Client, s *Statement) {
 	}
 	now := time.Now()
 	l.mu.Lock()
-	defer l.mu.Unlock()
 	if l.settings.Files {
 		l.write(slow, l.settings.SlowFile, func(f *file) string {
 			var b strings.Builder
@@ -154,26 +159,19 @@ func (l *Log) Statement(c *Client, s *Statement) {
 			return b.String()
 		})
 	}
-	if l.settings.Tables {
+	tables := l.settings.Tables
+	l.mu.Unlock()
+	if tables {
 		l.store("INSERT INTO mysql.slow_log (start_time, user_host, query_time, lock_time, rows_sent, rows_examined, db, last_insert_id, insert_id, server_id, sql_text) VALUES ("+
 			"FROM_UNIXTIME(%d), %s, SEC_TO_TIME(%d), '00:00:00', %d, %d, %s, 0, 0, @@server_id, %s)",
 			s.Began.Unix(), literal(c.who(), "utf8"), int64(s.Took.Seconds()), s.Sent, s.Examined, literal(s.Schema, "utf8"), literal(s.Text, s.Charset))
 	}
 }
 
-// literal returns a string literal that means the same in every sql_mode.
-func literal(text, charset string) string { return fmt.Sprintf("_%s X'%X'", charset, text) }
-
-func (l *Log) store(format string, values ...any) {
-	if err := l.Store(fmt.Sprintf(format, values...)); err != nil {
-		l.fail(err)
-	}
-}
-
+// fail counts a lost entry.
 func (l *Log) fail(err error) {
-	if !l.reported {
-		l.reported = true
-		l.Failed(err)
+	if n := l.lost.Add(1); strings.TrimRight(fmt.Sprint(n), "0") == "1" {
+		l.Failed(fmt.Errorf("%w (entries lost so far: %d)", err, n))
 	}
 }
 

@@ -74,3 +74,26 @@ func TestParametersAreFilledIn(t *testing.T) {
 		}
 	}
 }
+
+// TestLockedTables checks that entries wait for a lock in order, up to a limit, and that clients do not.
+func TestLockedTables(t *testing.T) {
+	var stored, failures []string
+	attempts, unlocked := 0, make(chan struct{})
+	l := &Log{Failed: func(err error) { failures = append(failures, err.Error()) }, Store: func(s string) error {
+		if attempts++; attempts < 3 {
+			return ErrLocked
+		}
+		<-unlocked
+		stored = append(stored, s[len(s)-4:len(s)-2])
+		return nil
+	}}
+	l.Use(Settings{General: true, Tables: true})
+	for _, text := range []string{"1", "2", strings.Repeat("x", waitingBytesMax/2), "3"} {
+		l.Command(&Client{}, "Query", text, "utf8")
+	}
+	close(unlocked)
+	l.Close()
+	if strings.Join(stored, " ") != "31 32 33" || len(failures) != 1 || !strings.HasSuffix(failures[0], "so far: 1)") {
+		t.Errorf("stored %q, failures %q", stored, failures)
+	}
+}
