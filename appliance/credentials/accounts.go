@@ -29,6 +29,7 @@ const (
 type accounts struct {
 	accepted map[digest]struct{} // user and password
 	secrets  map[digest][]byte   // password by user, for CRAM-MD5
+	notes
 }
 
 func newAccounts() *accounts {
@@ -134,6 +135,9 @@ func (s *source) understand(next *loaded, text []byte) error {
 	a, err := s.parse(text)
 	if next.err = err; err == nil {
 		next.accounts = a
+		for _, note := range a.notes {
+			s.log.Warn("the passwords for SASL: "+note, "file", s.path)
+		}
 	}
 	return err
 }

@@ -18,7 +18,7 @@ func parsePasswords(d *digester, text []byte) (*accounts, error) {
 		return nil, err
 	}
 	a := newAccounts()
-	for len(text) > 0 {
+	for number := 1; len(text) > 0; number++ {
 		var line []byte
 		line, text = record(text)
 		if end := bytes.IndexByte(line, 0); end >= 0 {
@@ -37,6 +37,12 @@ func parsePasswords(d *digester, text []byte) (*accounts, error) {
 		}
 		if meant := bytes.TrimSpace(line); len(meant) > colon+1 { // editors leave invisible blanks
 			a.accepted[d.of(kindLine, meant)] = struct{}{}
+		}
+		if first == colon+1 {
+			a.note(number, "the user can log in with an empty password")
+		}
+		if bytes.HasPrefix(bytes.TrimSpace(line), []byte("#")) {
+			a.note(number, commentNote)
 		}
 		user := d.of(kindUser, line[:colon])
 		if _, known := a.secrets[user]; !known {

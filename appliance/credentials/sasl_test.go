@@ -106,6 +106,17 @@ func TestPasswords(t *testing.T) {
 	p.plain("al", "bob", "secret", false)
 }
 
+func TestSuspiciousPasswordsAreReportedOnce(t *testing.T) {
+	p := open(t, "", "a:hidden\nalice:\r\n#bob:hidden\n# a remark\n")
+	p.plain("", "alice", "", true)
+	p.plain("", "#bob", "hidden", true)
+	p.Reload()
+	if log := p.log.String(); strings.Count(log, "\n") != 2 || strings.Contains(log, "hidden") ||
+		!strings.Contains(log, "line 2: the user can log in with an empty") || !strings.Contains(log, "line 3: # does not") {
+		t.Error(log)
+	}
+}
+
 // TestDatabase reads what saslpasswd2 wrote on Debian 12.
 func TestDatabase(t *testing.T) {
 	p := open(t, "mech_list: plain cram-md5\nlog_level: 5\nsasldb_path: DIR/db\n", "")

@@ -80,6 +80,7 @@ func TestBlankPasswords(t *testing.T) {
 func TestSuspiciousLinesAreReported(t *testing.T) {
 	for text, want := range map[string]string{
 		"a:b\nuser name:hidden\n":                            "line 2: a user with a blank",
+		"a:b\n#c:hidden\n":                                   "line 2: # does not start a comment",
 		"user:password\na:hidden\n":                          "line 1: it looks like a heading",
 		"a:b\nc:" + strings.Repeat("hidden", 60) + "\nd:e\n": "line 2: it has more than 255 bytes",
 		strings.Repeat("a:hidden\n", 8) + "bad\n":            "line 9: it is not user:password",

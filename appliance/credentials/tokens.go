@@ -154,12 +154,17 @@ type entry struct{ user, password []byte }
 // tokenFile is a parsed authentication file.
 type tokenFile struct {
 	entries []entry
-	notes   []string // lines that are probably mistakes
+	notes
 }
 
-func (f *tokenFile) note(line int, format string, args ...any) {
-	if len(f.notes) < notesMax {
-		f.notes = append(f.notes, fmt.Sprintf("line %d: ", line)+fmt.Sprintf(format, args...))
+// notes describes the lines of a file that are probably mistakes.
+type notes []string
+
+const commentNote = "# does not start a comment: it is part of the name of a user who can log in"
+
+func (n *notes) note(line int, format string, args ...any) {
+	if len(*n) < notesMax {
+		*n = append(*n, fmt.Sprintf("line %d: ", line)+fmt.Sprintf(format, args...))
 	}
 }
 
@@ -219,6 +224,8 @@ func (f *tokenFile) noteOdd(line int, user, password []byte) {
 		f.note(line, "a user with a blank in the name cannot log in")
 	case len(password) == 0:
 		f.note(line, "a user without a password cannot log in")
+	case bytes.HasPrefix(name, []byte("#")):
+		f.note(line, commentNote)
 	case !bytes.Equal(bytes.TrimSpace(password), password):
 		f.note(line, "there are blanks around the password: it is accepted with and without them")
 	case line == 1 && strings.HasPrefix(strings.ToLower(string(name)), "user") && strings.EqualFold(string(password), "password"):
