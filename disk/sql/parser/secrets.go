@@ -7,7 +7,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/parser/lexer"
 )
 
-var setsPassword = regexp.MustCompile(`(?i)identified\s+(by|with)|set\s+password|(master|source)_password`)
+var setsPassword = regexp.MustCompile(`(?is)identified\s+(by|with)|set\s+password|(master|source)_password|(create|alter)\s+server\b.*password`)
 
 // HidePasswords replaces the passwords in statements with <secret>. The text need not be valid. A string that holds such
 // a statement, as for PREPARE, is hidden together with the statement's later strings.
@@ -18,20 +18,22 @@ func HidePasswords(text string, o *Options) string {
 	var shown strings.Builder
 	var previous lexer.Kind
 	var copied int
-	var sensitive, quoted, starts bool
+	var sensitive, quoted, hasOptions bool // hasOptions: PASSWORD is an option of the statement
 	_, err := Tokens([]byte(text), o, func(kind lexer.Kind, from, to int) {
 		if kind == lexer.Illegal {
 			to = len(text)
 		}
 		switch kind {
 		case ';':
-			sensitive, quoted, starts = false, false, false
+			sensitive, quoted, hasOptions = false, false, false
 		case lexer.Start: // START REPLICA
-			starts = true
+			hasOptions = true
+		case lexer.Server:
+			hasOptions = hasOptions || previous == lexer.Create || previous == lexer.Alter
 		case lexer.Identified:
 			sensitive = true
 		case lexer.Password:
-			sensitive = sensitive || starts || previous == lexer.Set
+			sensitive = sensitive || hasOptions || previous == lexer.Set
 		case lexer.StringLiteral, lexer.HexLiteral, lexer.Illegal:
 			quoted = quoted || setsPassword.MatchString(text[from:to])
 			if quoted || sensitive && previous != ',' && previous != '@' && previous != lexer.For && previous != lexer.With {
