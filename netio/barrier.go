@@ -21,13 +21,13 @@ const passMax = 256
 // bar makes c wait if out.Barrier has not been reached, and reports whether c waits.
 func (l *Core) bar(c *Conn, out *wire.Out) bool {
 	if l.passed(out.Barrier) {
-		out.Barrier = 0
+		l.skipBarrier(c, out)
 		return false
 	}
 	l.Counts.Barred.Add(1)
 	if l.passed(out.Barrier) {
 		l.Counts.Barred.Add(-1)
-		out.Barrier = 0
+		l.skipBarrier(c, out)
 		return false
 	}
 	if out != c.out {
@@ -41,6 +41,15 @@ func (l *Core) bar(c *Conn, out *wire.Out) bool {
 		l.host.Ready()
 	}
 	return true
+}
+
+// skipBarrier handles a barrier that was passed before c could wait for it. A session that waits or sleeps may need
+// nothing else, so it is resumed, as it would be by Passed.
+func (l *Core) skipBarrier(c *Conn, out *wire.Out) {
+	out.Barrier = 0
+	if c.flags&(waiting|sleeping) != 0 {
+		l.queue(c)
+	}
 }
 
 // BeganToWait reports whether a connection has begun to wait for the barrier since the last call. The end of an event

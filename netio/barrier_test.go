@@ -96,6 +96,40 @@ func TestBarrierWithoutOutput(t *testing.T) {
 	wantInt(t, "commands", c.Session().(*toy).ran, 4)
 }
 
+// retrier is a session that suspends its request three times, each time until the next barrier value.
+type retrier struct {
+	sleeper
+	next  wire.Next
+	tries uint64
+}
+
+func (s *retrier) Feed(in []byte, out *wire.Out) (int, wire.Next) { return len(in), s.Resume(out) }
+
+func (s *retrier) Resume(out *wire.Out) wire.Next {
+	if s.tries++; s.tries <= 3 {
+		out.Barrier = s.tries
+		return s.next
+	}
+	out.Buf = append(out.Buf, "done\n"...)
+	return wire.More
+}
+
+// TestBarrierResumesParkedSession checks that the session is resumed without a tick, whether its barrier is passed
+// before or after the session returns.
+func TestBarrierResumesParkedSession(t *testing.T) {
+	for _, next := range []wire.Next{wire.Wait, wire.Sleep} {
+		for passed := range uint64(4) {
+			o := netiotest.Options{Barrier: new(atomic.Uint64)}
+			l := netiotest.New(t, func(wire.Peer) wire.Session { return &retrier{next: next} }, o)
+			l.Pass(passed)
+			c := l.Dial()
+			c.Send("write\n")
+			l.Pass(3)
+			wantString(t, fmt.Sprintf("result %d, barrier at %d", next, passed), c.Recv(), "done\n")
+		}
+	}
+}
+
 // TestBodyEndsBeforeABarrier checks the input that arrives in the same read as the end of a body. That input must not be fed
 // until the body's reply may be sent.
 func TestBodyEndsBeforeABarrier(t *testing.T) {

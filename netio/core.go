@@ -405,6 +405,9 @@ func (l *Core) handleNext(c *Conn, next wire.Next, out *wire.Out) bool {
 	}
 	c.flags &^= needsInput | parked | waiting | neverFed
 	switch next {
+	case wire.Park, wire.Sleep:
+		l.parkOrSleep(c, next, out) // before the flush, which wakes a sleeper whose barrier has been passed
+		fallthrough
 	case wire.More:
 		if len(c.rest) > 0 {
 			c.flags |= needsInput
@@ -428,16 +431,6 @@ func (l *Core) handleNext(c *Conn, next wire.Next, out *wire.Out) bool {
 		return false
 	case wire.Full:
 		return l.flush(c, out)
-	case wire.Park:
-		again := l.handleNext(c, wire.More, out)
-		l.park(c)
-		return again
-	case wire.Sleep:
-		atMS := out.ResumeAtMS
-		out.ResumeAtMS = 0
-		again := l.handleNext(c, wire.More, out)
-		l.sleep(c, atMS)
-		return again
 	case wire.Wait:
 		if len(c.rest) > 0 {
 			c.flags |= needsInput

@@ -18,6 +18,17 @@ func (l *Core) park(c *Conn) {
 	}
 }
 
+// parkOrSleep parks c, or puts it to sleep if the session returned wire.Sleep.
+func (l *Core) parkOrSleep(c *Conn, next wire.Next, out *wire.Out) {
+	if next != wire.Sleep {
+		l.park(c)
+		return
+	}
+	l.endSleep(c)
+	l.sleep(c, out.ResumeAtMS)
+	out.ResumeAtMS = 0
+}
+
 // Resume resumes every parked session, except those that sleep or have blocked output.
 func (l *Core) Resume() {
 	kept := l.parked[:0]
@@ -65,12 +76,8 @@ func (l *Core) resume(c *Conn) bool {
 		case wire.More:
 			l.endSleep(c)
 			c.flags &^= parked | waiting | needsInput
-		case wire.Park, wire.Wait:
-			l.park(c)
-		case wire.Sleep:
-			l.endSleep(c)
-			l.sleep(c, out.ResumeAtMS)
-			out.ResumeAtMS = 0
+		case wire.Park, wire.Wait, wire.Sleep:
+			l.parkOrSleep(c, next, out)
 		}
 		waited := c.flags&waiting != 0 && (next == wire.Park || next == wire.Sleep)
 		if waited { // the connection is read again

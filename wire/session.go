@@ -73,7 +73,8 @@ type Parked interface {
 	Session
 
 	// Resume is called while the session is parked: on the loop's ticks, on netio.Server.Wake, and when the session's
-	// output has drained. Resume is never called while output is pending or Out.Barrier has not been passed. Calls may be
+	// output has drained. A session that returns Wait or Sleep with an Out.Barrier is resumed once that is passed, or at
+	// once if it already is. Resume is never called while output is pending or Out.Barrier has not been passed. Calls may be
 	// spurious, and netio.Server.Nudge causes a call even if the session is not parked. The result means:
 	//   - Park, Sleep: stay parked.
 	//   - Full: resume again when the output has drained.

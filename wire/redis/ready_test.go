@@ -5,6 +5,7 @@ import (
 
 	"github.com/pandabeardb/panda/slab"
 	"github.com/pandabeardb/panda/slab/object"
+	"github.com/pandabeardb/panda/wire"
 	"github.com/pandabeardb/panda/wire/redis/conf"
 	base "github.com/pandabeardb/panda/wire/worker"
 )
@@ -104,6 +105,24 @@ func TestFullLog(t *testing.T) {
 	r.resume()
 	if got := string(c.reply()); got != "+OK\r\n" {
 		t.Errorf("SET then: %q", got)
+	}
+}
+
+// TestWriteWaitsForTheLogAwake checks that a write behind a full log returns Wait. Ticks would skip a sleeping session,
+// and a half-close would drop its write. A paused client does sleep, so that its disconnect is noticed.
+func TestWriteWaitsForTheLogAwake(t *testing.T) {
+	r, log := newLogRig(t)
+	c, other := r.dial(), r.dial()
+	log.full, c.out.NowMS = true, r.nowMS
+	if _, next := c.session.Feed([]byte("SET a 1\r\n"), &c.out); next != wire.Wait {
+		t.Errorf("Feed returns %v", next)
+	}
+	if next := c.session.(wire.Parked).Resume(&c.out); next != wire.Wait {
+		t.Errorf("Resume returns %v", next)
+	}
+	other.call("CLIENT", "PAUSE", "100000", "WRITE")
+	if next := c.session.(wire.Parked).Resume(&c.out); next != wire.Sleep {
+		t.Errorf("during a pause, Resume returns %v", next)
 	}
 }
 

@@ -104,7 +104,7 @@ func (c *rigClient) feed() {
 		c.out.NowMS = c.rig.nowMS
 		n, next := c.session.Feed(c.in, &c.out)
 		c.in = c.in[n:]
-		if c.after(next); next == wire.More || next == wire.Sleep {
+		if c.after(next); next == wire.More || next == wire.Sleep || next == wire.Wait {
 			break
 		}
 	}
@@ -112,7 +112,7 @@ func (c *rigClient) feed() {
 }
 
 func (c *rigClient) after(next wire.Next) {
-	c.parked = next == wire.Sleep || next == wire.Park || c.parked && next == wire.Full
+	c.parked = next == wire.Sleep || next == wire.Wait || next == wire.Park || c.parked && next == wire.Full
 	if next == wire.Close || next == wire.Cut {
 		c.closed = true
 		c.session.Close(wire.BySession)
@@ -134,7 +134,7 @@ func (r *rig) resume() {
 			if next == wire.More && len(c.in) > 0 {
 				c.feed()
 			}
-			again = again || c.out.Len() > before || next != wire.Sleep
+			again = again || c.out.Len() > before || next != wire.Sleep && next != wire.Wait
 		}
 	}
 }

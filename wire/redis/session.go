@@ -215,11 +215,12 @@ func (s *session) listens() bool {
 
 // sleep returns the wire.Next value for a session whose command is blocked or postponed.
 func (s *session) sleep(out *wire.Out) wire.Next {
-	if s.postponed != nil && s.needsFlash || s.waiter != nil && s.waiter.inBackground { // fetches and background commands finish on their own, even if the client has disconnected
-		return wire.Wait
+	w := s.worker
+	if s.postponed != nil && (s.needsFlash || !w.server.pause.active(w.SeenMS)) || s.waiter != nil && s.waiter.inBackground {
+		return wire.Wait // fetches, the log and background commands finish on their own, even if the client has disconnected
 	}
 	if s.postponed != nil {
-		out.ResumeAtMS = s.worker.server.pause.untilMS.Load()
+		out.ResumeAtMS = w.server.pause.untilMS.Load()
 	} else {
 		out.ResumeAtMS = s.waiter.untilMS
 	}
