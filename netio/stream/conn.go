@@ -23,7 +23,7 @@ type Conn struct {
 	accepted time.Time
 
 	tls     *tls.Conn
-	plain   []byte // input from TLS or from direct reads; plain[plainAt:] is unread
+	plain   []byte // input from TLS, from direct reads, or that arrived in parts; plain[plainAt:] is unread
 	plainAt int
 
 	direct      bool // the socket is read by the session's goroutine (direct.go)
@@ -80,7 +80,7 @@ func (c *Conn) HasPeerLeft() bool {
 	return n == 0 && err == nil || err == unix.ECONNRESET || err == unix.ETIMEDOUT
 }
 
-// ReadTimeout sets how long Next may block; 0 means no limit.
+// ReadTimeout sets how long Next may wait without receiving anything; 0 means no limit.
 func (c *Conn) ReadTimeout(d time.Duration) {
 	c.readTimeout = d
 	c.raw.SetReadTimeout(d)
@@ -111,6 +111,7 @@ func (c *Conn) linger() bool {
 }
 
 func (c *Conn) await(now time.Time) bool {
+	c.unthrottle()
 	if c.direct || c.goDirect() {
 		return c.awaitDirect(now)
 	}
@@ -121,7 +122,7 @@ func (c *Conn) await(now time.Time) bool {
 	return err == nil
 }
 
-// WriteTimeout sets how long Send may block; 0 means no limit.
+// WriteTimeout sets how long Send may wait for the socket to accept the next sendPiece bytes; 0 means no limit.
 func (c *Conn) WriteTimeout(d time.Duration) { c.raw.SetWriteTimeout(d) }
 
 // IdleTimeout sets how long the connection may stay without a request; 0 means no limit. It is checked once per second.
@@ -143,10 +144,7 @@ func (c *Conn) overdue(now time.Time) bool {
 // Next waits for n bytes and returns them.
 func (c *Conn) Next(n int) ([]byte, error) {
 	c.Received += uint64(n)
-	if c.held {
-		c.resume(n)
-	}
-	if c.tls == nil && !c.direct && len(c.plain) == c.plainAt {
+	if c.tls == nil && !c.direct && len(c.plain) == c.plainAt && c.raw.Reader().Len() >= n {
 		return c.raw.Reader().Next(n)
 	}
 	for len(c.plain)-c.plainAt < n {
@@ -171,7 +169,7 @@ func (c *Conn) open(n int) error {
 		copy(larger, rest)
 		c.plain, c.plainAt = larger, 0
 	}
-	got, err := c.fill(c.plain[len(c.plain):cap(c.plain)])
+	got, err := c.fill(c.plain[len(c.plain):cap(c.plain)], n-(len(c.plain)-c.plainAt))
 	c.plain = c.plain[:len(c.plain)+got]
 	if got > 0 {
 		return nil
@@ -179,7 +177,9 @@ func (c *Conn) open(n int) error {
 	return err
 }
 
-func (c *Conn) fill(p []byte) (int, error) {
+// fill waits for any input, and reads it into p. It takes no more than the missing bytes from netpoll, because the
+// following ones may begin a TLS handshake.
+func (c *Conn) fill(p []byte, missing int) (int, error) {
 	if c.tls != nil {
 		return c.tls.Read(p)
 	}
@@ -191,11 +191,11 @@ func (c *Conn) fill(p []byte) (int, error) {
 		c.endDirect() // the rest of the request may take a long time
 		c.attach()
 	}
-	r := c.raw.Reader()
-	if _, err := r.Peek(1); err != nil {
+	if _, err := c.peek(1); err != nil {
 		return 0, err
 	}
-	got, err := r.Next(min(r.Len(), len(p)))
+	r := c.raw.Reader()
+	got, err := r.Next(min(r.Len(), len(p), missing))
 	return copy(p, got), err
 }
 
@@ -216,10 +216,14 @@ func (c *Conn) Release() {
 	}
 }
 
+// sendPiece is the most that one flush writes. netpoll's write timeout limits a whole flush, so each piece restarts it.
+const sendPiece = 256 << 10
+
 // Send writes p, and blocks until the socket has accepted it. After an error netpoll may still read p, so the caller
 // must not reuse it.
 func (c *Conn) Send(p []byte) error {
 	c.Sent += uint64(len(p))
+	c.unthrottle()
 	if c.tls != nil {
 		_, err := c.tls.Write(p)
 		return err
@@ -231,11 +235,17 @@ func (c *Conn) Send(p []byte) error {
 		}
 		p = rest
 	}
-	w := c.raw.Writer()
-	if _, err := w.WriteBinary(p); err != nil {
-		return err
+	for w := c.raw.Writer(); len(p) > 0; {
+		n := min(len(p), sendPiece)
+		if _, err := w.WriteBinary(p[:n]); err != nil {
+			return err
+		}
+		if err := w.Flush(); err != nil {
+			return err
+		}
+		p = p[n:]
 	}
-	return w.Flush()
+	return nil
 }
 
 // StartTLS performs the server's side of the TLS handshake, and encrypts the connection from then on. It must be called
@@ -244,7 +254,7 @@ func (c *Conn) StartTLS(config *tls.Config) error {
 	if c.direct {
 		return errLate
 	}
-	conn := tls.Server(&records{Conn: c.raw, reader: c.raw.Reader()}, config)
+	conn := tls.Server(&records{Conn: c.raw, owner: c}, config)
 	if err := conn.Handshake(); err != nil {
 		return err
 	}
@@ -265,8 +275,8 @@ func (c *Conn) TLS() *tls.ConnectionState {
 // netpoll raises events only for input that is still in netpoll's own buffer.
 type records struct {
 	net.Conn
-	reader netpoll.Reader
-	left   int // unread bytes of the current record
+	owner *Conn
+	left  int // unread bytes of the current record
 }
 
 const (
@@ -276,11 +286,14 @@ const (
 
 func (r *records) Read(p []byte) (int, error) {
 	if r.left == 0 {
-		head, err := r.reader.Peek(recordHead)
+		head, err := r.owner.peek(recordHead)
 		if err != nil {
 			return 0, err
 		}
 		r.left = recordHead + int(head[recordLengths])<<8 + int(head[recordLengths+1])
+	}
+	if _, err := r.owner.peek(1); err != nil {
+		return 0, err
 	}
 	n, err := r.Conn.Read(p[:min(len(p), r.left)])
 	r.left -= n

@@ -1,9 +1,12 @@
 package stream
 
 import (
+	"bytes"
 	"testing"
 	"time"
 	"unsafe"
+
+	"github.com/cloudwego/netpoll"
 )
 
 // afterStep returns `now` as it would be read after a step of the system clock: with the same monotonic reading.
@@ -28,5 +31,84 @@ func TestIdleTimeoutIgnoresClockSteps(t *testing.T) {
 				t.Errorf("idle for %v, with a step of %v: overdue is %v", idle, step, got)
 			}
 		}
+	}
+}
+
+// A slowLink is a netpoll connection that transfers `rate` bytes per timeout period. A longer wait times out.
+type slowLink struct {
+	netpoll.Connection
+	rate              int
+	coming, delivered []byte
+	in                slowInput
+	out               slowOutput
+}
+
+type slowInput struct {
+	netpoll.Reader
+	link     *slowLink
+	buffered []byte
+}
+
+type slowOutput struct {
+	netpoll.Writer
+	link    *slowLink
+	pending []byte
+}
+
+func newSlowLink(rate int, coming []byte) *slowLink {
+	l := &slowLink{rate: rate, coming: coming}
+	l.in.link, l.out.link = l, l
+	return l
+}
+
+func (l *slowLink) Reader() netpoll.Reader { return &l.in }
+func (l *slowLink) Writer() netpoll.Writer { return &l.out }
+func (r *slowInput) Len() int              { return len(r.buffered) }
+
+func (r *slowInput) Peek(n int) ([]byte, error) {
+	if l := r.link; len(r.buffered) < n {
+		arrived := min(l.rate, len(l.coming))
+		r.buffered, l.coming = append(r.buffered, l.coming[:arrived]...), l.coming[arrived:]
+	}
+	if len(r.buffered) < n {
+		return nil, netpoll.ErrReadTimeout
+	}
+	return r.buffered[:n], nil
+}
+
+func (r *slowInput) Next(n int) ([]byte, error) {
+	p, err := r.Peek(n)
+	r.buffered = r.buffered[len(p):]
+	return p, err
+}
+
+func (w *slowOutput) WriteBinary(p []byte) (int, error) {
+	w.pending = append(w.pending, p...)
+	return len(p), nil
+}
+
+func (w *slowOutput) Flush() error {
+	if len(w.pending) > w.link.rate {
+		return netpoll.ErrWriteTimeout
+	}
+	w.link.delivered, w.pending = append(w.link.delivered, w.pending...), nil
+	return nil
+}
+
+func TestProgressRestartsTheTimeouts(t *testing.T) {
+	packet := bytes.Repeat([]byte("0123456"), 200_000)
+	link := newSlowLink(300_000, append(bytes.Clone(packet), "next"...))
+	c := &Conn{raw: link}
+	if got, err := c.Next(len(packet)); err != nil || !bytes.Equal(got, packet) {
+		t.Errorf("received %d bytes: %v", len(got), err)
+	}
+	if left := string(link.in.buffered); left != "next" {
+		t.Errorf("%d bytes are left for StartTLS, want 4", len(left))
+	}
+	if _, err := c.Next(5); err == nil {
+		t.Error("a silent client does not time out")
+	}
+	if err := c.Send(packet); err != nil || !bytes.Equal(link.delivered, packet) {
+		t.Errorf("sent %d bytes: %v", len(link.delivered), err)
 	}
 }

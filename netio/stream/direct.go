@@ -35,7 +35,7 @@ var errQuiet = errors.New("no input from the client")
 
 // goDirect detaches the socket from the poller if the connection qualifies and directMax allows it.
 func (c *Conn) goDirect() bool {
-	if c.tls != nil || c.held || !c.eager {
+	if c.tls != nil || !c.eager {
 		return false
 	}
 	if directs.Add(1) > directMax {

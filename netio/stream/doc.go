@@ -26,7 +26,8 @@
 // # Invariants
 //
 //  1. Session.Closed is called exactly once, after all other calls.
-//  2. A client that does not read blocks only its own Session, for at most WriteTimeout.
+//  2. A client that does not read blocks only its own Session, for at most WriteTimeout. A slow client that
+//     makes progress is not timed out.
 //  3. Unread input is bounded. During an upload Throttle applies backpressure; otherwise the
 //     connection is closed at pendingMax.
 package stream

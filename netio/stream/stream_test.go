@@ -7,13 +7,10 @@ import (
 	"crypto/rand"
 	"crypto/tls"
 	"crypto/x509"
-	"errors"
 	"io"
 	"math/big"
 	"net"
-	"os"
 	"path/filepath"
-	"runtime"
 	"syscall"
 	"testing"
 	"time"
@@ -127,41 +124,49 @@ func TestReadTimeout(t *testing.T) {
 	}
 }
 
-// TestThrottle checks that an unconsumed upload blocks its client.
+// TestThrottle checks that an unconsumed upload blocks its client, even if little was buffered when the session paused.
 func TestThrottle(t *testing.T) {
-	const all = 64 << 20
-	release, done := make(chan struct{}), make(chan error, 1)
+	t.Run("plain", func(t *testing.T) { testThrottle(t, nil) })
+	t.Run("TLS", func(t *testing.T) { testThrottle(t, &tls.Config{Certificates: []tls.Certificate{certificate(t)}}) })
+}
+
+func testThrottle(t *testing.T, config *tls.Config) {
+	const piece, all = 2 << 20, 32 << 20
+	paused, release := make(chan struct{}), make(chan struct{})
 	c, _ := dial(t, func(c *Conn) error {
-		const piece = 64 << 10
+		if config != nil && c.TLS() == nil {
+			return c.StartTLS(config)
+		}
 		for read := 0; read < all; read += piece {
 			if _, err := c.Next(piece); err != nil {
-				done <- err
 				return err
 			}
 			c.Release()
-			for read == 0 && c.raw.Reader().Len() < throttleHigh {
-				runtime.Gosched() // the upload is not consumed
-			}
-			c.Throttle()
-			if read == 0 {
+			if c.Throttle(); read == 0 {
+				close(paused)
 				<-release
 			}
 		}
-		done <- nil
-		return nil
+		return c.Send(make([]byte, piece)) // more than the socket takes, so the poller is needed
 	})
-	data := make([]byte, all)
-	c.SetWriteDeadline(time.Now().Add(time.Second))
-	sent, err := c.Write(data)
-	if !errors.Is(err, os.ErrDeadlineExceeded) || sent > all/2 {
-		t.Fatalf("%d bytes were accepted: %v", sent, err)
+	if config != nil {
+		c = tls.Client(c, &tls.Config{InsecureSkipVerify: true})
+	}
+	sent := make(chan struct{})
+	go func() {
+		defer close(sent)
+		c.Write(make([]byte, piece))
+		<-paused
+		c.Write(make([]byte, all-piece))
+	}()
+	<-paused
+	select {
+	case <-sent:
+		t.Error("the whole upload was accepted")
+	case <-time.After(300 * time.Millisecond):
 	}
 	close(release)
-	c.SetWriteDeadline(time.Time{})
-	if _, err := c.Write(data[sent:]); err != nil {
-		t.Fatal(err)
-	}
-	if err := <-done; err != nil {
+	if _, err := io.CopyN(io.Discard, c, piece); err != nil {
 		t.Fatal(err)
 	}
 }

@@ -5,17 +5,13 @@ import (
 )
 
 // netpoll buffers all input, whether or not the session consumes it. A long upload that arrives faster than it is
-// processed would exhaust memory, so its socket is temporarily detached from the poller, and TCP flow control slows the
-// client down.
+// processed would exhaust memory, so its socket is polled only while the session waits for input, and TCP flow control
+// slows the client down.
 
-const (
-	throttleHigh = 4 << 20 // reading pauses at this much buffered input
-	throttleLow  = 1 << 20 // reading resumes below this
-)
-
-// Throttle limits the amount of buffered input. A session calls it between the parts of an upload.
+// Throttle pauses reading until the session has used up the buffered input, sends, or ends its request. A session calls
+// it before it processes each part of an upload, which may take any time.
 func (c *Conn) Throttle() {
-	if c.held || c.raw.Reader().Len() < throttleHigh {
+	if c.held || c.direct {
 		return
 	}
 	if operator, _ := c.operator(); operator != nil {
@@ -23,11 +19,19 @@ func (c *Conn) Throttle() {
 	}
 }
 
-// resume reattaches the socket once little buffered input is left.
-func (c *Conn) resume(wanted int) {
-	if c.raw.Reader().Len() >= max(wanted, throttleLow) {
-		return
+// unthrottle gives a paused socket back to the poller. It must precede every wait for the poller.
+func (c *Conn) unthrottle() {
+	if c.held {
+		c.held = false
+		c.attach()
 	}
-	c.held = false
-	c.attach()
+}
+
+// peek waits until netpoll has buffered n bytes, and returns them.
+func (c *Conn) peek(n int) ([]byte, error) {
+	r := c.raw.Reader()
+	if r.Len() < n {
+		c.unthrottle()
+	}
+	return r.Peek(n)
 }

@@ -7,6 +7,7 @@ import (
 	"io"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -228,6 +229,43 @@ func TestFiles(t *testing.T) {
 	_, err := c.(driver.ExecerContext).ExecContext(t.Context(), "refuse", nil)
 	if mysqlError := (&client.MySQLError{}); !errors.As(err, &mysqlError) || mysqlError.Number != 1062 {
 		t.Fatal(err) // the error arrives after the whole file has been read
+	}
+}
+
+// An endingFile reports when the client has read all of it.
+type endingFile struct {
+	left  int
+	ended chan struct{}
+}
+
+func (f *endingFile) Read(p []byte) (int, error) {
+	if f.left -= len(p); f.left < 0 {
+		close(f.ended)
+		return 0, io.EOF
+	}
+	return len(p), nil
+}
+
+// TestFileIsNotBufferedWhileTheLoadWaits makes the first piece wait, as it would for a row lock.
+func TestFileIsNotBufferedWhileTheLoadWaits(t *testing.T) {
+	e, file := newEngine(), &endingFile{32 << 20, make(chan struct{})}
+	e.run = func(_ *session, _ string, out results.Output) error {
+		wait := sync.OnceFunc(func() {
+			select {
+			case <-file.ended:
+				t.Error("the server has accepted the whole file")
+			case <-time.After(300 * time.Millisecond):
+			}
+		})
+		name := strings.Repeat("/", 4<<20) + "Reader::ending" // fills the socket, which ends the direct mode of stream.Conn
+		err := out.File(name, func([]byte) error { wait(); return nil })
+		return errors.Join(err, out.End(&results.Status{}))
+	}
+	client.RegisterReaderHandler("ending", func() io.Reader { return file })
+	defer client.DeregisterReaderHandler("ending")
+	c := mustConnect(t, serve(t, e), "")
+	if _, err := c.(driver.ExecerContext).ExecContext(t.Context(), "load", nil); err != nil {
+		t.Fatal(err)
 	}
 }
 

@@ -206,10 +206,10 @@ func (r *result) File(name string, each func(piece []byte) error) error {
 			break
 		}
 		if failed == nil { // after an error the rest is discarded, because the client sends it anyway
+			c.stream.Throttle()
 			failed = each(piece)
 		}
 		c.in.release()
-		c.stream.Throttle()
 	}
 	if failed != nil {
 		return failed
