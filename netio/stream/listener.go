@@ -14,12 +14,17 @@ import (
 	"github.com/cloudwego/netpoll"
 )
 
-// A listener wraps netpoll's listener, so that child processes do not inherit the accepted sockets.
+// A listener wraps netpoll's listener, so that child processes do not inherit the accepted sockets, and so that a
+// lack of descriptors pauses accepting.
 type listener struct {
 	netpoll.Listener
 	original net.Listener
 	draining *atomic.Bool
 	polled   func() // called when netpoll begins to poll the socket
+
+	operator *netpoll.FDOperator // polls the socket; nil if it cannot be found (poller.go)
+	detached *int32
+	warned   atomic.Bool // a lack of resources has been reported, and no connection was accepted since
 
 	closing sync.RWMutex // keeps Accept from using the descriptor's number after Close
 	closed  bool
@@ -39,6 +44,9 @@ func (l *listener) Close() error {
 	l.closing.Lock()
 	defer l.closing.Unlock()
 	l.closed = true
+	if l.operator != nil {
+		_ = l.operator.Control(netpoll.PollDetach) // a pause may have ended since netpoll detached the socket; otherwise this does nothing
+	}
 	file := (*os.File)(reflect.ValueOf(l.Listener).Elem().FieldByName("file").UnsafePointer())
 	return errors.Join(file.Close(), l.original.Close())
 }
@@ -56,8 +64,39 @@ func (l *listener) Accept() (net.Conn, error) {
 	c, err := l.Listener.Accept()
 	if accepted, ok := c.(netpoll.Conn); ok {
 		syscall.CloseOnExec(accepted.Fd())
+		l.warned.Store(false)
+	}
+	if l.operator != nil && (err == syscall.EMFILE || err == syscall.ENFILE || err == syscall.ENOBUFS || err == syscall.ENOMEM) {
+		l.pause(err)
+		return nil, nil
 	}
 	return c, err
+}
+
+// acceptPause is how long connections stay in the kernel's queue after an accept has failed for lack of resources.
+const acceptPause = 100 * time.Millisecond
+
+// pause stops polling the socket for acceptPause, since its event is level-triggered. netpoll's own handling of the
+// error can detach a listener only once, and spins from the second time on.
+func (l *listener) pause(cause error) {
+	if f := warn.Load(); f != nil && !l.warned.Swap(true) {
+		(*f)("accept failed; retrying every " + acceptPause.String() + ": " + cause.Error())
+	}
+	if l.operator.Control(netpoll.PollDetach) == nil {
+		time.AfterFunc(acceptPause, l.endPause)
+	}
+}
+
+func (l *listener) endPause() {
+	l.closing.RLock()
+	defer l.closing.RUnlock()
+	if l.closed {
+		return
+	}
+	atomic.StoreInt32(l.detached, 0)
+	if l.operator.Control(netpoll.PollReadable) != nil { // the kernel may lack memory for this too
+		time.AfterFunc(acceptPause, l.endPause)
+	}
 }
 
 // Descriptors returns the listening sockets, for a process that takes them over. They stay open until Close.

@@ -8,7 +8,8 @@ import (
 )
 
 // netpoll has no API to detach a socket from its poller temporarily, so the necessary private fields are found by
-// reflection. If they are missing, every connection stays with the poller, and TestThrottle and TestDirect fail.
+// reflection. If they are missing, every connection stays with the poller, and TestThrottle, TestDirect and
+// TestAcceptPausesWithoutDescriptors fail.
 
 // The type `marks` points to netpoll's private state of a socket.
 type marks struct {
@@ -29,7 +30,24 @@ func (c *Conn) operator() (*netpoll.FDOperator, marks) {
 	if raw.Kind() != reflect.Pointer {
 		return nil, marks{}
 	}
-	field := raw.Elem().FieldByName("operator")
+	return inspectOperator(raw.Elem().FieldByName("operator"))
+}
+
+// listenerOperator returns the FDOperator of a serving event loop's listener and its marks.detached, or nil.
+func listenerOperator(loop netpoll.EventLoop) (*netpoll.FDOperator, *int32) {
+	server := reflect.ValueOf(loop).Elem().FieldByName("svr")
+	if server.Kind() != reflect.Pointer || server.IsNil() {
+		return nil, nil
+	}
+	field := server.Elem().FieldByName("operator")
+	if !field.IsValid() {
+		return nil, nil
+	}
+	operator, marks := inspectOperator(field.Addr())
+	return operator, marks.detached
+}
+
+func inspectOperator(field reflect.Value) (*netpoll.FDOperator, marks) {
 	if !field.IsValid() || field.Type() != reflect.TypeFor[*netpoll.FDOperator]() {
 		return nil, marks{}
 	}

@@ -61,7 +61,11 @@ func (s *Server) Listen(l net.Listener) error {
 	s.loops, s.descriptors = append(s.loops, loop), append(s.descriptors, polled.Fd())
 	s.mu.Unlock()
 	started := make(chan struct{})
-	served := &listener{Listener: polled, original: l, draining: &s.draining, polled: sync.OnceFunc(func() { close(started) })}
+	served := &listener{Listener: polled, original: l, draining: &s.draining}
+	served.polled = sync.OnceFunc(func() {
+		served.operator, served.detached = listenerOperator(loop)
+		close(started)
+	})
 	s.work.Go(func() { loop.Serve(served) })
 	<-started // netpoll's event loop ignores a Shutdown that comes before it has started
 	return nil
