@@ -131,6 +131,20 @@ func (r *batchRig) leaveUnsent() {
 	}
 }
 
+// TestLoopDoesNotBlockOnDeferredEvents makes a deferred event start a second long turn, which defers another event.
+func TestLoopDoesNotBlockOnDeferredEvents(t *testing.T) {
+	r := newBatchRig(t, 2)
+	r.drain()
+	r.clients[0].send([]byte("B"))
+	r.server.Breathe(0, -1)
+	r.clients[1].send([]byte("x"))
+	r.loop.afterBatch()
+	if late := len(r.loop.breath.late); late == 0 || !r.loop.poller.again {
+		t.Errorf("%d events are deferred; the loop polls without blocking: %v", late, r.loop.poller.again)
+	}
+	r.drain()
+}
+
 func TestBatchKeepsStreamsIntact(t *testing.T) {
 	random := rand.New(rand.NewPCG(testenv.Seed(t), 0))
 	r := newBatchRig(t, windowMax+6)

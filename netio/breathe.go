@@ -86,4 +86,7 @@ func (l *loop) catchUp() {
 		}
 		l.event(h.fd, h.events)
 	}
+	if len(l.breath.late) > 0 { // one of those events called Breathe again
+		l.poller.ready()
+	}
 }

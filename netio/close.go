@@ -75,6 +75,14 @@ func (l *Core) endSession(c *Conn, why wire.Reason) {
 	c.session = nil
 }
 
+// discardSoon queues c if it is closing and has unread input. A full receive buffer raises no further event, and the
+// client may not read the blocked output before it has finished writing.
+func (l *Core) discardSoon(c *Conn) {
+	if c.flags&(closing|readable) == closing|readable {
+		l.queue(c)
+	}
+}
+
 // discard reads and drops the input of a closing connection.
 func (l *Core) discard(c *Conn) {
 	for range turnSteps {

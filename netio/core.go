@@ -451,6 +451,7 @@ func (l *Core) handleNext(c *Conn, next wire.Next, out *wire.Out) bool {
 			l.finish(c, wire.BySession)
 		} else if c.flags&gone == 0 {
 			l.startClosing(c, wire.BySession)
+			l.discardSoon(c)
 		}
 		return false
 	}
@@ -506,6 +507,7 @@ func (l *Core) stall(c *Conn, out *wire.Out) {
 		out.MoveTo(c.out)
 	}
 	l.setWaitFlags(c, c.flags|stalled)
+	l.discardSoon(c)
 }
 
 // write writes c's backlog and then the given output. It returns 0 once both are empty, and otherwise Again or Broken.

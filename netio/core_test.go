@@ -169,6 +169,19 @@ func TestQuitAfterBigReplyToSlowReader(t *testing.T) {
 	}
 }
 
+// TestClosingWithBlockedOutputDiscardsInput uses a client that reads only when it has sent its whole pipeline.
+func TestClosingWithBlockedOutputDiscardsInput(t *testing.T) {
+	for _, script := range []string{"big 1000\nquit\n", "after 1\nbig 1000\nquit\n"} {
+		l, ledger := newBarred(t, 0, netiotest.Options{})
+		c := l.Dial()
+		c.SetWindow(10)
+		c.Send(script + strings.Repeat("echo unread\n", 20_000))
+		l.Pass(1)
+		wantInt(t, "unread input", c.Unread(), 0)
+		wantString(t, "replies", c.Recv(), expected(script, ledger))
+	}
+}
+
 func TestClosingPeerThatReadsNothingIsCut(t *testing.T) {
 	l, _ := newToys(t, 0, netiotest.Options{})
 	c := l.Dial()

@@ -39,6 +39,7 @@ func (s *session) feedBusy(in []byte, out *wire.Out) (used int, next wire.Next) 
 			return len(in), wire.Close
 		}
 	}
+	s.left = s.left || s.waits() && used < len(in)
 	return used, s.rest(out)
 }
 
