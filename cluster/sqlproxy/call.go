@@ -79,6 +79,7 @@ type answer struct {
 	Receipt   sql.Receipt
 	Answer    sql.Answer
 	Closed    []serial // those of call.Serials that the node no longer uses
+	Left      []serial // those whose client has disconnected during a command
 }
 
 func (a *answer) setError(err error) {
@@ -164,6 +165,7 @@ func (f *Front) open(ctx context.Context, node route.NodeID, q *call, abort func
 		return nil, err
 	}
 	f.peers.watch(s, watched{shard: q.Shard, term: a.Term, leads: q.Access == onLeader, session: true, serial: q.Serial})
+	attached.serial = q.Serial
 	attached.link, attached.term = &remote{front: f, stream: s, key: hostedKey{q.Shard, q.Client.ID}}, a.Term
 	return attached, nil
 }

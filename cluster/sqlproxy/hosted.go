@@ -56,8 +56,9 @@ type hosted struct {
 	client  sql.Client
 	abort   func() // aborts a command that is waiting for its client
 
-	dropped atomic.Bool             // the replica has asked the session to end
-	running atomic.Pointer[backend] // the session that the method `interrupt` acts on
+	dropped    atomic.Bool             // the replica has asked the session to end
+	clientLeft atomic.Bool             // according to its front, which is another node
+	running    atomic.Pointer[backend] // the session that the method `interrupt` acts on
 
 	pinned atomic.Bool
 	began  atomic.Int64 // when the current transaction was first seen, in Unix milliseconds; 0 if there is no transaction
@@ -85,6 +86,9 @@ func (f *Front) host(ctx context.Context, from route.NodeID, q *call, abort func
 	}
 	h := &hosted{front: f, replica: l, key: hostedKey{q.Shard, q.Client.ID}, from: from, serial: q.Serial, client: q.Client, abort: abort, statements: map[uint32]mysql.Statement{}}
 	c := &h.client
+	if from != f.config.Self {
+		c.HasLeft = h.clientLeft.Load
+	}
 	if c.ReadOnly = q.Access != onLeader; c.AllPrivileges { // the leader does not rely on the front's check
 		login := l.engine.Login(c.User, c.Host, c.IP)
 		c.AllPrivileges = login != nil && login.SkipGrants

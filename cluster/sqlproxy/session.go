@@ -65,6 +65,7 @@ type attachment struct {
 	node        route.NodeID
 	shard       int
 	term        uint64 // the leader's term; 0 on the read port
+	serial      serial // 0 on this node
 	statements  map[uint32]bool
 	interrupted atomic.Bool // the link was interrupted because the node is shutting down
 }

@@ -180,6 +180,11 @@ func (f *Front) probe(node route.NodeID) error {
 			s.close()
 		}
 	}
+	for _, left := range a.Left {
+		if h := sessions[left]; h != nil {
+			h.clientLeft.Store(true) // as on a single server, this ends only SLEEP and GET_LOCK
+		}
+	}
 	return nil
 }
 
@@ -202,8 +207,17 @@ func (f *Front) servedFor(node route.NodeID) (map[serial]*hosted, map[serial]*st
 }
 
 func (f *Front) answerProbe(q *call, a *answer) {
-	if q.Node == f.config.Self && len(q.Serials) > 0 {
-		a.Closed = f.peers.closedAmong(q.Serials)
+	if q.Node != f.config.Self || len(q.Serials) == 0 {
+		return
+	}
+	a.Closed = f.peers.closedAmong(q.Serials)
+	slices.Sort(q.Serials)
+	for _, s := range f.allSessions() {
+		if link := s.link.Load(); link != nil && s.busy.Load() && s.client.HasLeft != nil {
+			if _, asked := slices.BinarySearch(q.Serials, link.serial); asked && s.client.HasLeft() {
+				a.Left = append(a.Left, link.serial)
+			}
+		}
 	}
 }
 

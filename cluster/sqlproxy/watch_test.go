@@ -1,6 +1,7 @@
 package sqlproxy
 
 import (
+	"context"
 	"net"
 	"testing"
 	"time"
@@ -22,6 +23,7 @@ func TestEndsOfSessions(t *testing.T) {
 		{"wrong node", testOnlyTheFrontAnswersForItsSessions},
 		{"abandoned link", testProbeClosesAnAbandonedLink},
 		{"lost close", testLostCloseLeavesNoSession},
+		{"client leaves", testWaitsEndWithTheirClient},
 		{"restart", testRestartedFrontLeavesNoSession}, // last, because node 3 then has no port
 	} {
 		t.Run(test.name, func(t *testing.T) {
@@ -36,9 +38,9 @@ func TestEndsOfSessions(t *testing.T) {
 const expectRolledBack = "SELECT v FROM d.t FOR UPDATE -> 0"
 
 // begin starts a query, and returns when the observer sees it in the given state.
-func (c *client) begin(text string, observer *client, state string) <-chan string {
+func (c *client) begin(ctx context.Context, text string, observer *client, state string) <-chan string {
 	id, result := c.query("SELECT CONNECTION_ID()"), make(chan string, 1)
-	go func() { result <- format(c.QueryContext(c.t.Context(), text)) }()
+	go func() { result <- format(c.QueryContext(ctx, text)) }()
 	observer.await("SELECT state FROM information_schema.processlist WHERE id = "+id, state)
 	return result
 }
@@ -46,7 +48,7 @@ func (c *client) begin(text string, observer *client, state string) <-chan strin
 func (f *Front) closeStreams() { f.peers.closeUsed(func(route.NodeID, watched) bool { return true }) }
 
 func testRestartedFrontLeavesNoSession(t *testing.T, c *testCluster, holder, observer *client) {
-	holder.begin("DO SLEEP(600)", observer, "User sleep")
+	holder.begin(t.Context(), "DO SLEEP(600)", observer, "User sleep")
 	old := c.fronts[3]
 	c.mu.Lock()
 	c.fronts[3] = New(old.config)
@@ -107,5 +109,21 @@ func testOnlyTheFrontAnswersForItsSessions(t *testing.T, c *testCluster, _, _ *c
 		if err != nil || len(a.Closed) != want {
 			t.Errorf("node %d answers %+v, %v", node, a, err)
 		}
+	}
+}
+
+func testWaitsEndWithTheirClient(t *testing.T, c *testCluster, holder, observer *client) {
+	observer.expect("SELECT GET_LOCK('x', 0) -> 1")
+	staying := c.connect(t, 3, "root", "").begin(t.Context(), "SELECT GET_LOCK('x', 600)", observer, "User lock")
+	ctx, disconnect := context.WithCancel(t.Context())
+	holder.begin(ctx, "DO GET_LOCK('x', 600); COMMIT", observer, "User lock")
+	c.connect(t, 1, "root", "").begin(ctx, "DO GET_LOCK('x', 600); INSERT INTO d.t VALUES (9)", observer, "User lock")
+	c.connect(t, 3, "root", "").begin(ctx, "DO SLEEP(600)", observer, "User sleep")
+	disconnect()
+	c.fronts[1].probe(3)
+	observer.await("SELECT GROUP_CONCAT(info) FROM information_schema.processlist WHERE state LIKE 'User%'", "SELECT GET_LOCK('x', 600)")
+	observer.expect(expectRolledBack + "\nDO RELEASE_LOCK('x')")
+	if got := <-staying; got != "1" {
+		t.Errorf("the client that stayed got %s", got)
 	}
 }

@@ -43,7 +43,7 @@ type Client struct {
 	internal        bool   // the session belongs to the server itself
 	runsEvent       bool
 
-	// HasLeft reports whether the client has closed its connection. It is nil if the connection is on another node.
+	// HasLeft reports whether the client has closed its connection. It may be nil, and any goroutine may call it.
 	HasLeft func() bool
 
 	Inherited             LoginState // from the connection's previous session

@@ -181,16 +181,20 @@ func sleep(c *Call, ctx *eval.Context) values.Value {
 		case <-ctx.Session.Killed:
 			return values.OfInt(1)
 		case <-time.After(clientCheckInterval):
-			if hasLeft := ctx.Session.ClientHasLeft; hasLeft != nil && hasLeft() {
+			if clientHasLeft(ctx) {
 				return values.OfInt(0)
 			}
 		}
 	}
 }
 
-// clientCheckInterval is how often SLEEP checks that its client is still connected. Programs hold a named lock while they
-// sleep, and rely on its release when they die.
+// clientCheckInterval is how often SLEEP and GET_LOCK check that their client is still connected. Programs hold locks
+// while they wait, and rely on their release when they die.
 const clientCheckInterval = time.Second
+
+func clientHasLeft(ctx *eval.Context) bool {
+	return ctx.Session.ClientHasLeft != nil && ctx.Session.ClientHasLeft()
+}
 
 // beginWait reports what a function is waiting for, until the returned function is called.
 func beginWait(ctx *eval.Context, what string) (end func()) {

@@ -98,6 +98,7 @@ func getLock(c *Call, ctx *eval.Context) values.Value {
 		seconds = longest
 	}
 	var timer *time.Timer
+	var check <-chan time.Time
 	for deadline := time.Now().Add(time.Duration(min(seconds, longest)) * time.Second); ; {
 		taken, wait := locks.TryAcquire(string(name), me, deadline)
 		if !checkLocks(locks, ctx) {
@@ -117,12 +118,18 @@ func getLock(c *Call, ctx *eval.Context) values.Value {
 			defer locks.Await("", me)
 			timer = time.NewTimer(time.Until(deadline))
 			defer timer.Stop()
+			check = time.Tick(clientCheckInterval)
 			defer beginWait(ctx, "User lock")()
 		}
 		select {
 		case <-wait:
 		case <-timer.C:
 			return values.OfInt(0)
+		case <-check:
+			if clientHasLeft(ctx) { // an error, so that the following statements do not run without the lock
+				ctx.Fail(errno.New(errno.QueryInterrupted))
+				return values.Value{}
+			}
 		case <-ctx.Session.Killed:
 			return values.Value{}
 		}
