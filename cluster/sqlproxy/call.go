@@ -58,7 +58,8 @@ type call struct {
 	Question     *sql.Question
 
 	// A node of 1.0.0-rc1 neither sends nor reads the following fields.
-	Serial  serial       // of this callOpen or callLink
+	Serial  serial       // of this callOpen or callLink; for callInterrupt, of the session
+	Request uint64       // for callInterrupt: the request's number within the session
 	Serials []serial     // for callPing: the sessions and links that the caller serves for Node
 	Node    route.NodeID // another node may have taken its address
 }
@@ -166,7 +167,7 @@ func (f *Front) open(ctx context.Context, node route.NodeID, q *call, abort func
 	}
 	f.peers.watch(s, watched{shard: q.Shard, term: a.Term, leads: q.Access == onLeader, session: true, serial: q.Serial})
 	attached.serial = q.Serial
-	attached.link, attached.term = &remote{front: f, stream: s, key: hostedKey{q.Shard, q.Client.ID}}, a.Term
+	attached.link, attached.term = &remote{front: f, stream: s, key: hostedKey{q.Shard, q.Client.ID}, serial: q.Serial}, a.Term
 	return attached, nil
 }
 
@@ -185,8 +186,11 @@ func (f *Front) answer(ctx context.Context, q *call, a *answer) error {
 		f.mu.Lock()
 		h := f.hosted[hostedKey{q.Shard, q.Client.ID}]
 		f.mu.Unlock()
-		if h != nil {
+		switch {
+		case h != nil && q.Serial == 0:
 			h.interrupt()
+		case h != nil && q.Serial == h.serial:
+			h.interruptRequest(q.Request)
 		}
 		return nil
 	}

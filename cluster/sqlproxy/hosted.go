@@ -60,6 +60,9 @@ type hosted struct {
 	clientLeft atomic.Bool             // according to its front, which is another node
 	running    atomic.Pointer[backend] // the session that the method `interrupt` acts on
 
+	requestsMu sync.Mutex // keeps the next request from beginning during an interrupt
+	requests   uint64     // how many have begun
+
 	pinned atomic.Bool
 	began  atomic.Int64 // when the current transaction was first seen, in Unix milliseconds; 0 if there is no transaction
 
@@ -130,6 +133,8 @@ func (f *Front) register(h *hosted) error {
 			return nil
 		case earlier.from != h.from:
 			return temporaryError("Another node has given the same ID to a connection; please reconnect")
+		case earlier.serial > h.serial: // the network has delayed an attempt that the front has given up
+			return errUnavailable
 		}
 		earlier.dropped.Store(true)
 		earlier.drop()
@@ -174,9 +179,17 @@ func (h *hosted) drop() {
 
 func (h *hosted) sever() { h.hangUp() }
 
-func (h *hosted) interrupt() error {
+func (h *hosted) interrupt() {
 	if s := h.running.Load(); s != nil {
 		(*s).Interrupt()
+	}
+}
+
+func (h *hosted) interruptRequest(n uint64) error {
+	h.requestsMu.Lock()
+	defer h.requestsMu.Unlock()
+	if h.requests == n {
+		h.interrupt()
 	}
 	return nil
 }
@@ -208,6 +221,9 @@ func isLost(err error) bool {
 func (h *hosted) do(q *request, to receiver) *reply {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+	h.requestsMu.Lock()
+	h.requests++
+	h.requestsMu.Unlock()
 	r := &h.reply
 	if *r = (reply{outcome: lost}); h.session == nil || h.dropped.Load() {
 		return r

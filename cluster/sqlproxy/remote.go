@@ -22,6 +22,7 @@ type remote struct {
 	front  *Front
 	stream *stream
 	key    hostedKey
+	serial serial
 
 	repliedAt time.Time
 	mayCommit bool  // the current statement may have had effects that must not be repeated
@@ -183,10 +184,11 @@ func (l *remote) deliverEvent(kind frameKind, in *varbin.Reader, q *request) err
 	return nil
 }
 
-func (l *remote) interrupt() error {
+func (l *remote) interruptRequest(n uint64) error {
 	ctx, cancel := context.WithTimeout(l.front.ctx, callTimeout)
 	defer cancel()
-	_, err := l.front.call(ctx, l.stream.node, &call{Op: callInterrupt, Shard: l.key.shard, Access: onAnyReplica, Client: sql.Client{ID: l.key.id}})
+	_, err := l.front.call(ctx, l.stream.node, &call{Op: callInterrupt, Shard: l.key.shard, Access: onAnyReplica, Client: sql.Client{ID: l.key.id},
+		Serial: l.serial, Request: n})
 	return err
 }
 

@@ -105,8 +105,9 @@ type receiver interface {
 // A link is the front's connection to a hosted session.
 type link interface {
 	do(q *request, to receiver) *reply
-	// interrupt ends the running statement, and `sever` ends the session. Any goroutine may call them.
-	interrupt() error
+	// interruptRequest ends the running statement if it belongs to the link's nth request, and `sever` ends the session.
+	// Any goroutine may call them.
+	interruptRequest(n uint64) error
 	sever()
 	close(aborted bool)
 }

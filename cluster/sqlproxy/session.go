@@ -67,8 +67,18 @@ type attachment struct {
 	term        uint64 // the leader's term; 0 on the read port
 	serial      serial // 0 on this node
 	statements  map[uint32]bool
+	requests    atomic.Uint64
 	interrupted atomic.Bool // the link was interrupted because the node is shutting down
 }
+
+// do passes a request over the link. The hosted session counts the requests in the same way.
+func (a *attachment) do(q *request, to receiver) *reply {
+	a.requests.Add(1)
+	return a.link.do(q, to)
+}
+
+// interrupt ends the statement of the latest request. However late it arrives, it does not affect another request.
+func (a *attachment) interrupt() error { return a.interruptRequest(a.requests.Load()) }
 
 // do runs a command, moving between shards and retrying on new links as needed. `out` may be nil if the command has no
 // results.

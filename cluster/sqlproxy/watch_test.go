@@ -2,11 +2,16 @@ package sqlproxy
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"net"
+	"strconv"
 	"testing"
 	"time"
 
 	"github.com/pandabeardb/panda/cluster/route"
+	"github.com/pandabeardb/panda/disk/sql"
+	"github.com/pandabeardb/panda/disk/sql/results"
 )
 
 // In each case, a client of node 3 has changed the row of d.t from 0 to 1 in an open transaction. The observer is on the
@@ -24,6 +29,9 @@ func TestEndsOfSessions(t *testing.T) {
 		{"abandoned link", testProbeClosesAnAbandonedLink},
 		{"lost close", testLostCloseLeavesNoSession},
 		{"client leaves", testWaitsEndWithTheirClient},
+		{"late open", testLateOpenIsRefused},
+		{"late interrupt", testLateInterruptIsIgnored},
+		{"front without serials", testFrontWithoutSerials},
 		{"restart", testRestartedFrontLeavesNoSession}, // last, because node 3 then has no port
 	} {
 		t.Run(test.name, func(t *testing.T) {
@@ -125,5 +133,77 @@ func testWaitsEndWithTheirClient(t *testing.T, c *testCluster, holder, observer 
 	observer.expect(expectRolledBack + "\nDO RELEASE_LOCK('x')")
 	if got := <-staying; got != "1" {
 		t.Errorf("the client that stayed got %s", got)
+	}
+}
+
+// sessionOf returns the session of a client of node 3.
+func (c *testCluster) sessionOf(conn *client) *session {
+	id, _ := strconv.ParseUint(conn.query("SELECT CONNECTION_ID()"), 10, 64)
+	f := c.fronts[3]
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.sessions[id]
+}
+
+// sendOpen sends a callOpen with a given serial from node 3 to node 1.
+func (c *testCluster) sendOpen(t *testing.T, client sql.Client, n serial) (*stream, error) {
+	conn, _ := c.fronts[3].config.Dial(t.Context(), 1, Service)
+	s, a := newStream(conn, 1), &answer{}
+	t.Cleanup(s.close)
+	if err := errors.Join(s.sendObject(frameCall, &call{Op: callOpen, Client: client, Serial: n}), s.receiveObject(frameAnswer, a)); err != nil {
+		t.Fatal(err)
+	}
+	return s, a.err()
+}
+
+func testLateOpenIsRefused(t *testing.T, c *testCluster, holder, _ *client) {
+	s := c.sessionOf(holder)
+	if _, err := c.sendOpen(t, s.client, s.link.Load().serial-1); err != errUnavailable {
+		t.Errorf("the late open got %v", err)
+	}
+	holder.expect("COMMIT")
+}
+
+func testLateInterruptIsIgnored(t *testing.T, c *testCluster, holder, observer *client) {
+	observer.expect("SELECT GET_LOCK('x', 0) -> 1")
+	a := c.sessionOf(holder).link.Load()
+	earlierRequest := a.requests.Load()
+	earlierSession := &remote{front: c.fronts[3], stream: &stream{node: 1}, key: a.link.(*remote).key, serial: a.serial - 1}
+	result := holder.begin(t.Context(), "SELECT GET_LOCK('x', 600); SELECT 2", observer, "User lock")
+	if err := errors.Join(a.interruptRequest(earlierRequest), earlierSession.interruptRequest(a.requests.Load())); err != nil {
+		t.Error(err)
+	}
+	observer.expect("DO RELEASE_LOCK('x')")
+	if got := <-result; got != "1 | 2" {
+		t.Errorf("the later statement got %s", got)
+	}
+}
+
+// openUnnumbered opens a session as node 3 would under 1.0.0-rc1. The Front of node 3 does not know the session.
+func (c *testCluster) openUnnumbered(t *testing.T) *remote {
+	const id = 3*idsPerNode + 1
+	s, err := c.sendOpen(t, sql.Client{ID: id, User: "root", Host: "localhost", AccountUser: "root", AccountHost: "localhost"}, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return &remote{front: c.fronts[3], stream: s, key: hostedKey{sql.HomeShard, id}}
+}
+
+// beginSleep returns once the session sleeps. The channel receives the outcome.
+func (l *remote) beginSleep(observer *client) <-chan outcome {
+	result := make(chan outcome, 1)
+	go func() {
+		result <- l.do(&request{op: opRun, text: []byte("DO SLEEP(6000)")}, &relay{session: &session{}, out: results.Discard{}}).outcome
+	}()
+	observer.await(fmt.Sprint("SELECT state FROM information_schema.processlist WHERE id = ", l.key.id), "User sleep")
+	return result
+}
+
+func testFrontWithoutSerials(t *testing.T, c *testCluster, _, observer *client) {
+	c.openUnnumbered(t)
+	l := c.openUnnumbered(t) // replaces the first
+	result := l.beginSleep(observer)
+	if err := errors.Join(c.fronts[1].probe(3), l.interruptRequest(0)); err != nil || <-result != done {
+		t.Errorf("the probe has ended the session (%v)", err)
 	}
 }
