@@ -61,6 +61,7 @@ type call struct {
 	Serial  serial       // of this callOpen or callLink; for callInterrupt, of the session
 	Request uint64       // for callInterrupt: the request's number within the session
 	Serials []serial     // for callPing: the sessions and links that the caller serves for Node
+	Hosted  bool         // for callKill: end the hosted sessions of a connection that its front does not have
 	Node    route.NodeID // another node may have taken its address
 }
 
@@ -79,6 +80,7 @@ type answer struct {
 	Shared    []byte
 	Receipt   sql.Receipt
 	Answer    sql.Answer
+	Serial    serial   // repeats that of a callOpen, unless the node ignores serials
 	Closed    []serial // those of call.Serials that the node no longer uses
 	Left      []serial // those whose client has disconnected during a command
 }
@@ -166,7 +168,7 @@ func (f *Front) open(ctx context.Context, node route.NodeID, q *call, abort func
 		return nil, err
 	}
 	f.peers.watch(s, watched{shard: q.Shard, term: a.Term, leads: q.Access == onLeader, session: true, serial: q.Serial})
-	attached.serial = q.Serial
+	attached.serial = a.Serial
 	attached.link, attached.term = &remote{front: f, stream: s, key: hostedKey{q.Shard, q.Client.ID}, serial: q.Serial}, a.Term
 	return attached, nil
 }
@@ -178,6 +180,9 @@ func (f *Front) answer(ctx context.Context, q *call, a *answer) error {
 		f.answerProbe(q, a)
 		return nil
 	case callKill:
+		if q.Hosted {
+			return f.killHosted(q.Kill)
+		}
 		return f.kill(q.Kill)
 	case callProcesses:
 		a.Processes = f.processes()

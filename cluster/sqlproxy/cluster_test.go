@@ -35,9 +35,10 @@ type testCluster struct {
 	shards     map[int]*testShard
 	pipes      map[route.NodeID][]net.Conn // keyed by the node that accepted the connections
 	hidesTerms bool
-	losesClose atomic.Bool       // a node does not learn that another has closed its stream
-	hasMoved   atomic.Bool       // the database "moving" is in shard 1, and no longer in the home shard
-	afterRun   func(text string) // called on the leader, before the front has the reply
+	losesClose atomic.Bool                     // a node does not learn that another has closed its stream
+	hasMoved   atomic.Bool                     // the database "moving" is in shard 1, and no longer in the home shard
+	onConnect  atomic.Pointer[func(id uint64)] // called on the leader
+	afterRun   func(text string)               // called on the leader, before the front has the reply
 }
 
 type testShard struct {
@@ -296,6 +297,9 @@ func (e testEngine) Greet(host, ip string, _ int) (mysql.Greeting, error) {
 }
 
 func (e testEngine) Connect(c *sql.Client, hangUp func()) (mysql.Session, error) {
+	if call := e.shard.cluster.onConnect.Load(); call != nil {
+		(*call)(c.ID)
+	}
 	inner, err := e.Server.Connect(c, hangUp)
 	if err != nil {
 		return nil, err

@@ -14,7 +14,8 @@ import (
 
 // This file implements the sql.Router methods that give a statement access to the rest of the cluster.
 
-// listTimeout is how long SHOW PROCESSLIST waits for a node. Nodes that do not answer in time are omitted.
+// listTimeout is how long SHOW PROCESSLIST and KILL wait when they ask all nodes. Nodes that do not answer in time are
+// omitted.
 const listTimeout = 2 * time.Second
 
 func (h *hosted) Spreads() bool { return h.front.config.Directory.Spreads() }
@@ -107,7 +108,7 @@ func (f *Front) processes() (all []infoschema.Process) {
 }
 
 // Kill forwards the request to the connection's node. If that node is gone, Kill ends the connection's remaining sessions
-// on this node.
+// on all nodes.
 func (h *hosted) Kill(k sql.Kill) error {
 	f := h.front
 	ctx, cancel := context.WithTimeout(f.ctx, 2*callTimeout)
@@ -116,25 +117,53 @@ func (h *hosted) Kill(k sql.Kill) error {
 		if nodeNumber(node) != k.ID/idsPerNode {
 			continue
 		}
-		_, err := f.call(ctx, node, &call{Op: callKill, Shard: noShard, Kill: k})
-		if e, refused := err.(*errno.Error); err == nil || refused && e.Code != errno.NoSuchThread {
+		if _, err := f.call(ctx, node, &call{Op: callKill, Shard: noShard, Kill: k}); isKillDecided(err) {
 			return err
 		}
 	}
-	for _, other := range f.allHosted() {
-		if other.key.id != k.ID {
-			continue
+	return f.killEverywhere(k)
+}
+
+// killEverywhere runs killHosted on all nodes. A node of 1.0.0-rc1 looks among its own clients instead.
+func (f *Front) killEverywhere(k sql.Kill) error {
+	ctx, cancel := context.WithTimeout(f.ctx, listTimeout)
+	defer cancel()
+	nodes := f.config.Directory.Nodes()
+	failures := make([]error, len(nodes))
+	inParallel(nodes, func(i int, node route.NodeID) {
+		_, failures[i] = f.call(ctx, node, &call{Op: callKill, Shard: noShard, Kill: k, Hosted: true})
+	})
+	for _, err := range failures {
+		if isKillDecided(err) {
+			return err
 		}
-		if !k.MayEnd(&other.client) {
-			return errno.New(errno.KillDeniedError, k.ID)
-		}
-		if other.interrupt(); !k.Query {
-			other.hangUp()
-			other.abort()
-		}
-		return nil
 	}
 	return errno.New(errno.NoSuchThread, k.ID)
+}
+
+// isKillDecided reports whether the result of a callKill comes from a node that has found the connection.
+func isKillDecided(err error) bool {
+	e, refused := err.(*errno.Error)
+	return err == nil || refused && e.Code != errno.NoSuchThread
+}
+
+// killHosted ends a connection's sessions on this node's replicas, or their statements.
+func (f *Front) killHosted(k sql.Kill) error {
+	found := slices.DeleteFunc(f.allHosted(), func(h *hosted) bool { return h.key.id != k.ID })
+	if len(found) == 0 {
+		return errno.New(errno.NoSuchThread, k.ID)
+	}
+	for _, h := range found {
+		switch {
+		case !k.MayEnd(&h.client):
+			return errno.New(errno.KillDeniedError, k.ID)
+		case k.Query:
+			h.interrupt()
+		default:
+			h.hangUp()
+		}
+	}
+	return nil
 }
 
 // kill ends a connection of this node, or its statement.

@@ -51,7 +51,7 @@ func (f *Front) serveCall(s *stream) error {
 		return s.sendObject(frameAnswer, &a)
 	}
 	defer h.close(true)
-	a.Term = h.replica.term
+	a.Term, a.Serial = h.replica.term, h.serial
 	if err := s.sendObject(frameAnswer, &a); err != nil {
 		return err
 	}

@@ -65,7 +65,7 @@ type attachment struct {
 	node        route.NodeID
 	shard       int
 	term        uint64 // the leader's term; 0 on the read port
-	serial      serial // 0 on this node
+	serial      serial // 0 on this node, and on a node of 1.0.0-rc1
 	statements  map[uint32]bool
 	requests    atomic.Uint64
 	interrupted atomic.Bool // the link was interrupted because the node is shutting down
@@ -109,6 +109,9 @@ func (s *session) doWith(q request, p *statement, out results.Output) (*reply, e
 		}
 		if a == nil { // a parked snapshot was lost
 			continue
+		}
+		if s.killed.Load() {
+			return nil, errno.New(errno.QueryInterrupted)
 		}
 		remaining := len(s.request.text)
 		r := s.send(a, p)
@@ -379,5 +382,19 @@ func (s *session) Interrupt() {
 	s.killed.Store(true)
 	if a := s.link.Load(); a != nil && s.busy.Load() {
 		a.interrupt()
+	}
+}
+
+// repeatInterrupts interrupts the killed commands that still run, since an interrupt can fail or overtake its request.
+func (f *Front) repeatInterrupts() {
+	for _, s := range f.allSessions() {
+		a := s.link.Load()
+		if a == nil || a.serial == 0 && a.node != f.config.Self { // without serials, the next command could be hit
+			continue
+		}
+		// The number is read first, because the next command clears `killed` before it counts its request.
+		if n := a.requests.Load(); s.killed.Load() && s.busy.Load() {
+			f.background(func() { a.interruptRequest(n) })
+		}
 	}
 }

@@ -45,6 +45,7 @@ func (f *Front) watch() {
 			f.followLeaders(leaders, false)
 		case <-ticker.C:
 			ticks++
+			f.repeatInterrupts()
 			f.followLeaders(leaders, ticks%int(fetchEvery/watchEvery) == 0)
 			for node := range f.nodesWithSessions() {
 				if !probing[node] {

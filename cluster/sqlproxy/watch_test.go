@@ -6,11 +6,13 @@ import (
 	"fmt"
 	"net"
 	"strconv"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/pandabeardb/panda/cluster/route"
 	"github.com/pandabeardb/panda/disk/sql"
+	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/results"
 )
 
@@ -32,6 +34,9 @@ func TestEndsOfSessions(t *testing.T) {
 		{"late open", testLateOpenIsRefused},
 		{"late interrupt", testLateInterruptIsIgnored},
 		{"front without serials", testFrontWithoutSerials},
+		{"lost interrupt", testLostInterruptIsRepeated},
+		{"kill during open", testKillDuringOpen},
+		{"kill of an orphan", testKillFindsAnOrphan},
 		{"restart", testRestartedFrontLeavesNoSession}, // last, because node 3 then has no port
 	} {
 		t.Run(test.name, func(t *testing.T) {
@@ -205,5 +210,57 @@ func testFrontWithoutSerials(t *testing.T, c *testCluster, _, observer *client) 
 	result := l.beginSleep(observer)
 	if err := errors.Join(c.fronts[1].probe(3), l.interruptRequest(0)); err != nil || <-result != done {
 		t.Errorf("the probe has ended the session (%v)", err)
+	}
+}
+
+// A lossyLink loses its first interrupt.
+type lossyLink struct {
+	link
+	hasLost atomic.Bool
+}
+
+func (l *lossyLink) interruptRequest(n uint64) error {
+	if !l.hasLost.Swap(true) {
+		return errUnavailable
+	}
+	return l.link.interruptRequest(n)
+}
+
+func testLostInterruptIsRepeated(t *testing.T, c *testCluster, holder, observer *client) {
+	s := c.sessionOf(holder)
+	a := s.link.Load()
+	lossy := &attachment{link: &lossyLink{link: a.link}, node: a.node, term: a.term, serial: a.serial, statements: a.statements}
+	lossy.requests.Store(a.requests.Load())
+	s.link.Store(lossy)
+	result := holder.begin(t.Context(), "SELECT SLEEP(20)", observer, "User sleep")
+	observer.expect(fmt.Sprint("KILL QUERY ", s.client.ID))
+	if got := <-result; got != "1" {
+		t.Errorf("the killed SLEEP returned %s", got)
+	}
+	holder.expect("COMMIT")
+}
+
+func testKillDuringOpen(t *testing.T, c *testCluster, holder, observer *client) {
+	holder.expect("ROLLBACK")
+	victim := c.sessionOf(holder).client.ID
+	kill := func(id uint64) {
+		if id == victim {
+			c.fronts[3].kill(sql.Kill{ID: id, Query: true, Super: true})
+		}
+	}
+	c.onConnect.Store(&kill)
+	defer c.onConnect.Store(nil)
+	c.elect(sql.HomeShard, 1)
+	holder.expect("UPDATE d.t SET v = 2 -> error 1317\nSELECT v FROM d.t -> 0")
+}
+
+func testKillFindsAnOrphan(t *testing.T, c *testCluster, _, observer *client) {
+	orphan, killer := c.openUnnumbered(t), &hosted{front: c.fronts[2]}
+	result := orphan.beginSleep(observer)
+	if e, _ := killer.Kill(sql.Kill{ID: orphan.key.id, AccountUser: "ann"}).(*errno.Error); e == nil || e.Code != errno.KillDeniedError {
+		t.Errorf("another user's KILL: %v", e)
+	}
+	if err := killer.Kill(sql.Kill{ID: orphan.key.id, Super: true}); err != nil || <-result != lost {
+		t.Errorf("KILL has not ended the session (%v)", err)
 	}
 }
