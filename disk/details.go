@@ -19,6 +19,7 @@ type Details struct {
 	IndexBytes     int64    // MyISAM only, like the following fields
 	FreeBytes      int64    // free space in the data file
 	BytesMax       int64    // maximum size of the data file
+	Scattered      bool     `json:"-"` // the data file has deleted rows, or rows in several blocks
 }
 
 // A ForeignKey is a constraint of a Table.

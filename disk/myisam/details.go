@@ -9,7 +9,7 @@ import (
 // Details returns the next AUTO_INCREMENT value and the key block sizes.
 func (r *rows) Details() (*disk.Details, error) {
 	state := &r.header.State
-	d := &disk.Details{IndexBytes: state.IndexBytes, FreeBytes: state.FreeBytes, BytesMax: 1<<(8*r.header.Base.PointerBytes) - 1}
+	d := &disk.Details{IndexBytes: state.IndexBytes, FreeBytes: state.FreeBytes, Scattered: state.isScattered(), BytesMax: 1<<(8*r.header.Base.PointerBytes) - 1}
 	if r.table.Options&disk.OptionPackRecord == 0 { // a pointer has a row's number, not its offset
 		d.BytesMax = (d.BytesMax+1)*int64(r.header.Base.PackedBytes) - 1
 	}
@@ -21,3 +21,5 @@ func (r *rows) Details() (*disk.Details, error) {
 	}
 	return d, nil
 }
+
+func (s *State) isScattered() bool { return s.FreeBytes > 0 || s.Places > s.Records }

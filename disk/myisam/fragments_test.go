@@ -40,18 +40,24 @@ func TestFragmentedRows(t *testing.T) {
 	s.verify()
 }
 
-func TestScanSeesChangedFragment(t *testing.T) {
-	s := newFragmentedTable(t, 2)
+func TestSearchIsNotRepeatedForEveryChangedRow(t *testing.T) {
+	const rows = 10 * searchesPerScan
+	s := newFragmentedTable(t, rows)
 	defer s.verify()
-	c, err := s.rows.Scan(&disk.Scan{Index: -1})
+	var all []int64
+	must(t, s.rows.(*table).Watch(nil, func(position int64, _ *disk.Row, _ bool) { all = append(all, position) }))
+	searches := 0
+	c, err := s.rows.(*table).ScanPositions(nil, func() ([]int64, bool) { searches++; return all[:rows], true })
 	must(t, err)
-	_, err = c.Next()
-	must(t, err)
-	changed := bytes.Repeat([]byte{1}, 2100)
-	s.put(1, [][]byte{number(1), nil, changed})
-	row, err := c.Next()
-	if must(t, err); !bytes.Equal(row.Values[2], changed) {
-		t.Error("the scan returns old bytes")
+	for key := range rows {
+		row, err := c.Next()
+		if must(t, err); row == nil || !bytes.Equal(row.Values[0], number(key)) {
+			t.Fatalf("row %d is missing", key)
+		}
+		s.put(key, blobRow(key, 2099))
+	}
+	if row, err := c.Next(); row != nil || err != nil || searches > searchesPerScan+1 {
+		t.Errorf("after the last row: %v, %v; %d searches", row, err, searches)
 	}
 }
 

@@ -188,7 +188,7 @@ func (e *Engine) Optimize(t *disk.Table) error {
 		return err
 	}
 	h, err := ReadHeader(e.disk, t.Path+".MYI")
-	if err != nil || !e.write || !h.canChange() || h.State.FreeBytes == 0 && h.State.Places <= h.State.Records {
+	if err != nil || !e.write || !h.canChange() || !h.State.isScattered() {
 		return err
 	}
 	if linked, err := e.isLinked(t.Path); linked || err != nil { // the copy would land on the data directory's volume

@@ -77,12 +77,13 @@ type positionCursor struct {
 	find      func() (positions []int64, ok bool)
 	positions []int64
 	searched  bool
+	found     int64 // positions that all searches have returned
 	last      int64 // the position of the row returned last
 }
 
 // ScanPositions reads the rows at the positions that the callback `find` returns, in ascending order. `find` runs under
-// the table's lock, and is called again whenever rows have been changed or deleted. If it fails, all remaining rows are
-// read.
+// the table's lock, and is called again whenever rows have been changed or deleted. If it fails, or a scan is cheaper,
+// all remaining rows are read.
 func (t *table) ScanPositions(columns []bool, find func() (positions []int64, ok bool)) (disk.Cursor, error) {
 	c, err := t.scan(&disk.Scan{Index: -1, Columns: columns})
 	if err != nil {
@@ -115,14 +116,18 @@ func (c *positionCursor) Next() (*disk.Row, error) {
 	}
 }
 
-// nextFound returns the row at the next position. It clears c.find if the callback fails.
+// searchesPerScan is how many searches that find every row cost about as much as a scan. A statement that changes rows
+// while it reads would search again for each of them.
+const searchesPerScan = 16
+
+// nextFound returns the row at the next position. It clears c.find if the callback fails or is called too often.
 func (c *positionCursor) nextFound() (*disk.Row, error) {
 	s := c.store
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	if !c.searched || c.rewrites != s.rewrites {
 		positions, ok := c.find()
-		if !ok {
+		if c.found += int64(len(positions)); !ok || c.searched && c.found > searchesPerScan*s.header.State.Records {
 			c.find = nil
 			return nil, nil
 		}

@@ -46,7 +46,7 @@ func (s schemaChange) createEvent(q *ast.CreateEvent, schema string) error {
 		made.Status = "DISABLED"
 		s.warn("Note", errno.New(errno.EventExecTimeInThePast))
 	}
-	return s.saveEvent(made)
+	return s.saveEvent(made, nil, s.realStartTime())
 }
 
 func (s schemaChange) alterEvent(q *ast.CreateEvent, schema string) error {
@@ -78,6 +78,7 @@ func (s schemaChange) alterEvent(q *ast.CreateEvent, schema string) error {
 	if changed.Attributes = now; q.Definer != nil && !q.Definer.Current {
 		changed.Definer = q.Definer.User + "@" + q.Definer.Host
 	}
+	since := s.realStartTime()
 	if q.At != nil || q.Every != nil {
 		changed.Zone, changed.LastExecuted = s.variables.Text("time_zone"), time.Time{}
 		if changed.IsExpired(s.evalSession.Now) {
@@ -87,19 +88,27 @@ func (s schemaChange) alterEvent(q *ast.CreateEvent, schema string) error {
 			changed.Status = "DISABLED"
 			s.warn("Note", errno.New(errno.EventExecTimeInThePast))
 		}
+	} else if due := s.server.events.DueTime(old); !due.IsZero() && due.Before(since) {
+		since = due // the scheduler is waiting for a lock
 	}
 	if q.RenameTo == nil {
-		return s.saveEvent(&changed)
+		return s.saveEvent(&changed, nil, since)
 	}
 	changed.Schema = s.resolveSchema(q.RenameTo.Schema)
-	if err := s.saveEvent(&changed); err != nil { // first, so that neither an error nor a crash loses the event
-		return err
-	}
-	return s.server.events.DropEvent(s.server, old)
+	return s.saveEvent(&changed, old, since)
 }
 
-// saveEvent checks that an event's body compiles, and then stores and schedules the event.
-func (s schemaChange) saveEvent(d *programs.EventDefinition) (err error) {
+// realStartTime returns the time at which the statement began, or the current time after SET timestamp.
+func (s schemaChange) realStartTime() time.Time {
+	if s.variables.Timestamp != 0 {
+		return time.Now()
+	}
+	return s.evalSession.Now
+}
+
+// saveEvent checks that an event's body compiles, stores the event, and schedules its executions from `since` on. For
+// a rename, `renamed` is the old definition.
+func (s schemaChange) saveEvent(d, renamed *programs.EventDefinition, since time.Time) (err error) {
 	if d.SchemaCollation, err = s.server.schemaCollation(d.Schema, s.serverCollation()); err != nil {
 		return err
 	}
@@ -107,12 +116,17 @@ func (s schemaChange) saveEvent(d *programs.EventDefinition) (err error) {
 		return err
 	}
 	s.markReplicatedEvent(d)
+	if renamed != nil { // in one write, so that a crash neither loses nor doubles the event
+		moved := *renamed
+		moved.Schema, moved.Name = d.Schema, d.Name
+		if err := s.server.StoreEvent(renamed.RenameSQL(d)); err != nil {
+			return err
+		}
+		s.server.events.Drop(renamed)
+		s.server.events.Put(&moved, since)
+	}
 	if err := s.server.StoreEvent(d.ReplaceSQL()); err != nil {
 		return err
-	}
-	since := s.evalSession.Now // an execution may have become due while the statement ran
-	if s.variables.Timestamp != 0 {
-		since = time.Now()
 	}
 	s.server.events.Put(d, since)
 	return nil
@@ -178,9 +192,10 @@ func (s *Server) RunEvents(log func(text string)) {
 	s.applyEventScheduler()
 }
 
-// applyEventScheduler starts or stops the scheduler according to event_scheduler.
+// applyEventScheduler starts or stops the scheduler according to event_scheduler. Under super_read_only an event would
+// fail, so the scheduler stops then, too.
 func (s *Server) applyEventScheduler() {
-	s.events.SetEnabled(s.variables.Text("event_scheduler") == "ON")
+	s.events.SetEnabled(s.variables.Text("event_scheduler") == "ON" && s.variables.Text("super_read_only") != "ON")
 }
 
 // StoreEvent runs a statement that changes mysql.event.

@@ -66,8 +66,16 @@ func TestEventsMissNoExecution(t *testing.T) {
 			"CREATE EVENT d.slow ON SCHEDULE EVERY 1 + SLEEP(2) DAY DO INSERT INTO d.t VALUES (1)")
 		expectAnswers(t, root, "SELECT n FROM d.t", "ok 1")
 
-		run("CREATE EVENT d.once ON SCHEDULE AT NOW() + INTERVAL 1 SECOND DO INSERT INTO d.t VALUES (2)", "SET GLOBAL super_read_only = ON")
+		// A one-time event waits for the end of super_read_only, and a recurring one skips that time.
+		run("CREATE EVENT d.hourly ON SCHEDULE EVERY 1 HOUR STARTS NOW() + INTERVAL 9 SECOND DO INSERT INTO d.t VALUES (-1)",
+			"CREATE EVENT d.once ON SCHEDULE AT NOW() + INTERVAL 1 SECOND DO INSERT INTO d.t VALUES (2)", "FLUSH TABLES WITH READ LOCK")
+		run("SET GLOBAL super_read_only = ON", "UNLOCK TABLES")
 		run("SET GLOBAL read_only = OFF")
 		expectAnswers(t, root, "SELECT n FROM d.t", "ok 1; 2")
+
+		// ALTER EVENT may overtake the scheduler, which has waited for a lock.
+		run("CREATE EVENT d.daily ON SCHEDULE EVERY 1 DAY STARTS NOW() + INTERVAL 1 SECOND DO INSERT INTO d.t VALUES (3)",
+			"ALTER EVENT d.hourly ON SCHEDULE EVERY 1 + SLEEP(5) DAY DISABLE", "ALTER EVENT d.daily RENAME TO d.renamed")
+		expectAnswers(t, root, "SELECT n FROM d.t", "ok 1; 2; 3")
 	})
 }

@@ -102,10 +102,11 @@ func (r adminHost) Protect(source *planner.Source) error {
 	return dir.Protect(source.Table, source.Rows)
 }
 
-// ReclaimSpace rewrites a MyISAM table that has deleted rows. It holds an exclusive lock only during the rewrite.
+// ReclaimSpace rewrites a MyISAM table that has deleted or fragmented rows. It holds an exclusive lock only during the
+// rewrite.
 func (r adminHost) ReclaimSpace(schema, name string) (rewritten bool, err error) {
 	source, err := r.session.Find(schema, name)
-	if err != nil || r.session.replica != nil || r.session.isTemporary(schema, name) || !mayHaveDeletedRows(source) {
+	if err != nil || r.session.replica != nil || r.session.isTemporary(schema, name) || !mayBeScattered(source) {
 		return false, err
 	}
 	if err = r.session.txn.Commit(); err != nil { // reading the statement's earlier tables may have begun a transaction
@@ -113,21 +114,21 @@ func (r adminHost) ReclaimSpace(schema, name string) (rewritten bool, err error)
 	}
 	r.session.releaseTransactionMDL() // two sessions that upgrade their locks would deadlock
 	defer r.session.releaseTransactionMDL()
-	if source, err = r.session.lockExclusive(schema, name); err != nil || !mayHaveDeletedRows(source) {
+	if source, err = r.session.lockExclusive(schema, name); err != nil || !mayBeScattered(source) {
 		return false, err
 	}
 	return true, r.session.server.tables.Optimize(source)
 }
 
-// mayHaveDeletedRows reports whether a MyISAM table has free space in its data file. It is always true for a
+// mayBeScattered reports whether a MyISAM table has deleted or fragmented rows. It is always true for a
 // partitioned table.
-func mayHaveDeletedRows(source *planner.Source) bool {
+func mayBeScattered(source *planner.Source) bool {
 	d, ok := source.Rows.(disk.Describer)
 	if !ok || source.View != nil || source.Table.RowEngine() != disk.MyISAM {
 		return false
 	}
 	details, err := d.Details()
-	return err == nil && (details.FreeBytes > 0 || len(source.Table.Partitions) > 0)
+	return err == nil && (details.Scattered || len(source.Table.Partitions) > 0)
 }
 
 func (r adminHost) ClientError(err error) *errno.Error { return toMySQLError(err) }

@@ -178,7 +178,7 @@ func (s *Server) holdsEvents(database string) bool {
 	if s.replica != nil && s.replica.isDraining() { // the next leader runs them
 		return true
 	}
-	if s.variables.Text("super_read_only") == "ON" { // an event would fail, and lose its execution
+	if s.variables.Text("super_read_only") == "ON" { // the scheduler is stopping
 		return true
 	}
 	d := s.moves.current.Load()

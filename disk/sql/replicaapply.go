@@ -334,7 +334,9 @@ func (f *follower) doMarkedWork(e *replicated.Entry, note *replicaNote) (*applie
 // finishInterrupted completes an entry's statement that had begun to take effect before a crash.
 func (f *follower) finishInterrupted(e *replicated.Entry, note *replicaNote, in *binlog.Intent) error {
 	if note.Catalog { // except for account renames, these statements can be repeated, because they replace or delete rows
-		if slices.ContainsFunc(note.System, func(text []byte) bool { return bytes.HasPrefix(text, []byte("UPDATE ")) }) {
+		if slices.ContainsFunc(note.System, func(text []byte) bool {
+			return bytes.HasPrefix(text, []byte("UPDATE ")) && !bytes.HasPrefix(text, []byte("UPDATE mysql.event "))
+		}) {
 			return fmt.Errorf("%w: a crash interrupted the renaming of accounts", replicated.ErrDiverged)
 		}
 		return f.runStatements(e, note)

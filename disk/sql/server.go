@@ -94,7 +94,7 @@ func Open(dir tablecache.Directory) (*Server, error) {
 	s.status.SetFunc(variables.PreparedStmtCount, func() uint64 { return uint64(s.preparedCount.Load()) })
 	s.status.SetFunc(variables.ThreadsRunning, s.threadsRunning)
 	s.variables = variables.NewGlobalFor(views.Personality, func(name string) {
-		if name == "event_scheduler" {
+		if name == "event_scheduler" || name == "read_only" {
 			s.applyEventScheduler()
 		}
 		if name == mandatoryRoles {

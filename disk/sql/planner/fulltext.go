@@ -203,12 +203,12 @@ func isFulltextIndexOn(t *disk.Table, x *disk.Index, columns []*eval.Column) boo
 
 // orderByRelevance sorts the rows of a natural language search without ORDER BY, the most relevant first.
 // InnoDB does that in boolean mode, too.
-func (s *Select) orderByRelevance(conditions []conjunct) {
+func (s *Select) orderByRelevance(p *Planner, conditions []conjunct) {
 	if s.Grouped || len(s.Order) > 0 {
 		return
 	}
 	for _, c := range conditions {
-		if m := searchOf(c.expr); m != nil && (!m.Boolean || m.Stored != nil) {
+		if m := searchOf(c.expr); m != nil && (!m.Boolean || m.Stored != nil) && p.needsRelevance(c.expr) {
 			s.Order = []SortKey{{Expr: m, Item: -1, Descending: true}}
 			return
 		}

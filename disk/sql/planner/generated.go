@@ -82,7 +82,7 @@ func (k *keyPartScope) replace(operand *ast.Expr, others ...ast.Expr) {
 	}
 	column := eval.NewColumn(t.Number, at, &t.Table.Columns[at], t.form())
 	if e, err := expressions.Compile(*operand, k.scope); err != nil || !comparesLikeColumn(e.Type(), column.Type()) ||
-		ast.Find(others, func(*ast.Collate) bool { return true }) || k.losesMeaning(*operand, e.Type()) {
+		ast.Find(others, func(*ast.Collate) bool { return true }) || k.losesMeaning(*operand, e.Type(), others) {
 		return
 	}
 	reference := &ast.Column{Name: text}
@@ -90,14 +90,18 @@ func (k *keyPartScope) replace(operand *ast.Expr, others ...ast.Expr) {
 	k.parts[reference], *operand = column, reference
 }
 
-// losesMeaning reports whether a stored value may compare unlike its expression: an ENUM or a SET also has a number, a
-// YEAR converts the other operand, and a TIME that becomes a date takes the current day.
-func (k *keyPartScope) losesMeaning(e ast.Expr, result *values.Type) bool {
+// losesMeaning reports whether a stored value may compare unlike its expression. An ENUM or a SET is compared with a
+// number by its own number, and a TIME that becomes a date takes the current day.
+func (k *keyPartScope) losesMeaning(e ast.Expr, result *values.Type, others []ast.Expr) bool {
+	isNoString := func(other ast.Expr) bool {
+		compiled, err := expressions.Compile(other, k.scope)
+		return err != nil || compiled.Type().Class() != values.ClassString
+	}
 	return slices.ContainsFunc(computed.Columns(e), func(c *ast.Column) bool {
 		t, at, _ := k.findColumn(c)
 		switch t.Table.Columns[at].Type.WholeSeconds() {
-		case disk.TypeEnum, disk.TypeSet, disk.TypeYear:
-			return true
+		case disk.TypeEnum, disk.TypeSet:
+			return result.Class() == values.ClassString && !result.IsTemporal() && slices.ContainsFunc(others, isNoString)
 		case disk.TypeTime:
 			return result.HasDate()
 		}

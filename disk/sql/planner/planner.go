@@ -340,7 +340,7 @@ func (p *Planner) planSelect(q *ast.Select, outer *scope) (*Select, *scope, erro
 	}
 	s.inheritViewOrder(q.Limit != nil)
 	if len(q.Order) == 0 && (outer == nil || q.Limit != nil) {
-		sel.orderByRelevance(all.conditions)
+		sel.orderByRelevance(p, all.conditions)
 	}
 	if err := s.checkFullGroupBy(sel); err != nil {
 		return nil, nil, err

@@ -52,6 +52,16 @@ func (e *EventQueue) Put(d *EventDefinition, now time.Time) {
 	e.wake()
 }
 
+// DueTime returns the time of an event's next execution, or zero if there is none.
+func (e *EventQueue) DueTime(d *EventDefinition) time.Time {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if found := e.all[eventKey(d.Schema, d.Name)]; found != nil {
+		return found.at
+	}
+	return time.Time{}
+}
+
 // SkipMissed cancels the executions of recurring events that were due before t.
 func (e *EventQueue) SkipMissed(t time.Time) {
 	e.mu.Lock()
@@ -198,8 +208,8 @@ const idleSleep = 24 * time.Hour
 const clockSleep = 5 * time.Second
 
 // A Claim records the execution of a due event, and returns the updated definition to store. It returns nil if the
-// event has been changed or claimed meanwhile. The result `last` means that the event must be dropped after this
-// execution.
+// event has been changed, claimed or put on hold meanwhile. The result `last` means that the event must be dropped
+// after this execution.
 type Claim func() (d *EventDefinition, last bool)
 
 // Serve calls the callback `turn` for each event that becomes due, until the channel `stop` is closed. The callback
@@ -238,13 +248,13 @@ func (e *EventQueue) start(next *queuedEvent, turn func(Claim)) {
 	turn(func() (*EventDefinition, bool) { return e.markExecuted(next, time.Now()) })
 }
 
-// markExecuted records an execution and reschedules the event. It returns nil if the event has been changed
-// meanwhile.
+// markExecuted records an execution and reschedules the event. It returns nil if the event has been changed or
+// put on hold meanwhile.
 func (e *EventQueue) markExecuted(next *queuedEvent, now time.Time) (ran *EventDefinition, last bool) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	key := eventKey(next.Schema, next.Name)
-	if e.all[key] != next {
+	if e.all[key] != next || e.holds(next.Schema) {
 		return nil, false
 	}
 	d := *next.EventDefinition

@@ -67,6 +67,11 @@ func (d *EventDefinition) ReplaceSQL() string {
 		quoteString(client), quoteString(connection), quoteString(schemas), quoteString(d.Body)}, ",") + ")"
 }
 
+// RenameSQL returns the statement that gives the event's row the database and name of another definition.
+func (d *EventDefinition) RenameSQL(to *EventDefinition) string {
+	return "UPDATE mysql.event SET db=" + quoteString(to.Schema) + ", name=" + quoteString(to.Name) + " WHERE db=" + quoteString(d.Schema) + " AND name=" + quoteString(d.Name)
+}
+
 // DeleteSQL returns the statement that removes the event from mysql.event.
 func (d *EventDefinition) DeleteSQL() string {
 	return "DELETE FROM mysql.event WHERE db=" + quoteString(d.Schema) + " AND name=" + quoteString(d.Name)
