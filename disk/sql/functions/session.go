@@ -4,7 +4,9 @@ import (
 	"crypto/rand"
 	"encoding/binary"
 	"fmt"
+	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/sql/eval"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -179,12 +181,21 @@ func sleep(c *Call, ctx *eval.Context) values.Value {
 		case <-timer.C:
 			return values.OfInt(0)
 		case <-ctx.Session.Killed:
+			failKilledRow(ctx)
 			return values.OfInt(1)
 		case <-time.After(clientCheckInterval):
 			if clientHasLeft(ctx) {
 				return values.OfInt(0)
 			}
 		}
+	}
+}
+
+// failKilledRow fails a killed statement that is processing a table's row. A function that KILL has cut short returns
+// a special value, which must not select or change rows.
+func failKilledRow(ctx *eval.Context) {
+	if ctx.IsKilled() && slices.ContainsFunc(ctx.Rows, func(row *disk.Row) bool { return row != nil }) {
+		ctx.Fail(disk.ErrKilled)
 	}
 }
 
@@ -228,6 +239,7 @@ func benchmark(c *Call, ctx *eval.Context) values.Value {
 			break
 		}
 	}
+	failKilledRow(ctx)
 	return values.OfInt(0)
 }
 
@@ -309,6 +321,7 @@ func masterPosWait(c *Call, ctx *eval.Context) values.Value {
 			if n, ok := ctx.Session.MasterWait(string(file), position, timeout); ok {
 				return values.OfInt(n)
 			}
+			failKilledRow(ctx)
 		}
 	}
 	return values.Value{}

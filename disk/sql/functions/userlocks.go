@@ -131,6 +131,7 @@ func getLock(c *Call, ctx *eval.Context) values.Value {
 				return values.Value{}
 			}
 		case <-ctx.Session.Killed:
+			failKilledRow(ctx)
 			return values.Value{}
 		}
 	}

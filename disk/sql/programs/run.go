@@ -334,6 +334,9 @@ func (s *returnStep) exec(r *frame) flow {
 	err := r.withStrictMode(func() error {
 		x, t, err := s.value.eval(r)
 		if err == nil {
+			err = r.checkKilled() // KILL may have cut a wait short
+		}
+		if err == nil {
 			r.result, err = r.program.Returns.convert(r.host.Session(), &x, t)
 		}
 		return err

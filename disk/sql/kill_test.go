@@ -1,0 +1,47 @@
+package sql_test
+
+import (
+	"testing"
+	"testing/synctest"
+
+	"github.com/pandabeardb/panda/disk/sql"
+	"github.com/pandabeardb/panda/disk/sql/sqltest"
+)
+
+func TestKilledWaitChangesNoRow(t *testing.T) {
+	const interrupted = "1317 Query execution was interrupted"
+	synctest.Test(t, func(t *testing.T) {
+		server, err := sql.Open(sqltest.New())
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer server.Close()
+		var sessions [2]*sql.Session
+		for i := range sessions {
+			if sessions[i], err = connected(server, "root", uint64(i+1)); err != nil {
+				t.Fatal(err)
+			}
+			expectAnswers(t, sessions[i], "USE test", "ok")
+		}
+		victim, killer := sessions[0], sessions[1]
+		expectAnswers(t, killer, "CREATE TABLE t (a INT PRIMARY KEY, b INT)", "ok", "INSERT INTO t VALUES (1, 0), (2, 0)", "ok",
+			"CREATE FUNCTION nap() RETURNS INT RETURN SLEEP(9)", "ok", "SELECT GET_LOCK('held', 0)", "ok 1")
+		for _, c := range [][2]string{
+			{"SELECT SLEEP(9)", "ok 1"},
+			{"SELECT GET_LOCK('held', 9)", "ok NULL"},
+			{"SELECT a, SLEEP(9) FROM t", interrupted},
+			{"DELETE FROM t WHERE SLEEP(9)", interrupted},
+			{"UPDATE t SET b = SLEEP(9)", interrupted},
+			{"UPDATE t SET b = SLEEP(9) WHERE a = 1", interrupted},
+			{"UPDATE t SET b = GET_LOCK('held', 9)", interrupted},
+			{"UPDATE t SET b = nap() WHERE a = 1", interrupted},
+			{"INSERT INTO t SELECT a + 2, SLEEP(9) FROM t", interrupted},
+		} {
+			go expectAnswers(t, victim, c[0], c[1])
+			synctest.Wait()
+			expectAnswers(t, killer, "KILL QUERY 1", "ok")
+			synctest.Wait()
+			expectAnswers(t, killer, "SELECT * FROM t", "ok 1|0; 2|0")
+		}
+	})
+}
