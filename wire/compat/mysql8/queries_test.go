@@ -3,6 +3,7 @@ package mysql8
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 )
 
@@ -27,10 +28,16 @@ func TestQueryExpressions(t *testing.T) {
 		for _, name := range top.tables {
 			g.fill(name)
 		}
+		before := g.differences
 		for range 40 {
 			const engineFailure = "error 1030" // MySQL's temporary tables fail on a few valid queries
 			if query := g.expression(top); g.answer(g.mysql, query, false) != engineFailure {
 				g.query(query, false)
+			}
+		}
+		for _, name := range top.tables {
+			if g.differences > before {
+				t.Logf("%s has these rows:\n%s", name, g.answer(g.mysql, "TABLE "+name, true))
 			}
 		}
 	}
@@ -61,6 +68,8 @@ func (g *queryGenerator) expression(in queryScope) (text string) {
 		name, body := g.name(), g.expression(in)
 		if g.IntN(2) == 0 {
 			body = g.recursion(name, in)
+		} else if strings.Contains(body, "INTERSECT") || strings.Contains(body, "EXCEPT") {
+			body = fmt.Sprintf("SELECT * FROM (%s) %s", body, g.name()) // a second reference in MySQL can see the removed rows
 		}
 		text = fmt.Sprintf("WITH RECURSIVE %s (a, b, s) AS (%s) ", name, body)
 		in.tables = append(slices.Clip(in.tables), name, name, name)
