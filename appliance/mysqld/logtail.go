@@ -106,14 +106,13 @@ func (m *Server) catchUp(ctx context.Context) error {
 	if m.sharers.Load() == 0 {
 		return nil
 	}
-	session, err := m.engine.Server.Connect(&sql.Client{User: "backup", Host: "localhost", AccountUser: "root", AccountHost: "localhost",
-		AllPrivileges: true, ReadOnly: true}, func() {})
+	session, err := m.connectForBackup(func() {})
 	if err != nil {
 		return err
 	}
 	defer session.Close()
 	if err := session.Run([]byte("SHOW MASTER STATUS"), nowhere{}); err != nil {
-		return err
+		return withoutStaleReadsAdvice(err)
 	}
 	return ctx.Err()
 }

@@ -78,8 +78,7 @@ func (s *SnapshotState) HadRows(path string) bool {
 func (m *Server) Snapshot(ctx context.Context, _ int, whileLocked func(), waiting func() error) (*Snapshot, error) {
 	ctx, hangUp := context.WithCancel(ctx) // a replica does not close until this session has ended
 	defer hangUp()
-	session, err := m.engine.Server.Connect(&sql.Client{User: "backup", Host: "localhost", AccountUser: "root", AccountHost: "localhost",
-		MultiStatements: true, AllPrivileges: true, ReadOnly: m.sharers.Load() > 0}, hangUp)
+	session, err := m.connectForBackup(hangUp)
 	if err != nil {
 		return nil, err
 	}
@@ -88,7 +87,7 @@ func (m *Server) Snapshot(ctx context.Context, _ int, whileLocked func(), waitin
 		err := session.Run([]byte("SET lock_wait_timeout = 1; FLUSH TABLES WITH READ LOCK"), nowhere{})
 		if e, ok := errors.AsType[*errno.Error](err); !ok || e.Code != errno.LockWaitTimeout && e.Code != errno.LockDeadlock {
 			if err != nil {
-				return nil, err
+				return nil, withoutStaleReadsAdvice(err)
 			}
 			break
 		}
@@ -112,6 +111,24 @@ func (m *Server) Snapshot(ctx context.Context, _ int, whileLocked func(), waitin
 	m.dir.ExpectWhole(s.Snapshot)
 	whileLocked()
 	return s, nil
+}
+
+// connectForBackup opens a session whose statements see every acknowledged commit, whatever the global variables say.
+func (m *Server) connectForBackup(hangUp func()) (*sql.Session, error) {
+	session, err := m.engine.Server.Connect(&sql.Client{User: "backup", Host: "localhost", AccountUser: "root", AccountHost: "localhost",
+		MultiStatements: true, AllPrivileges: true, ReadOnly: m.sharers.Load() > 0}, hangUp)
+	if err == nil {
+		session.Variables().StaleReads = false
+	}
+	return session, err
+}
+
+// withoutStaleReadsAdvice rewords sql.ErrNoMajority, whose advice does not apply to a backup.
+func withoutStaleReadsAdvice(err error) error {
+	if e, ok := errors.AsType[*errno.Error](err); ok && e.Error() == sql.ErrNoMajority.Error() {
+		return errors.New("the replica cannot catch up with a majority of its shard, so it may lack commits; see panda cluster status")
+	}
+	return err
 }
 
 func (m *Server) readState(session *sql.Session) (s SnapshotState, err error) {

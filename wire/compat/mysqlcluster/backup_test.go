@@ -1,0 +1,63 @@
+package mysqlcluster
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/pandabeardb/panda/internal/testenv"
+)
+
+// startBackup starts a backup of the tables. The returned function waits for it, and returns its folder.
+func startBackup(t *testing.T, n *Node) (wait func() string) {
+	dir, log := filepath.Join(t.TempDir(), "backup"), filepath.Join(t.TempDir(), "log")
+	out, err := os.Create(log)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer out.Close()
+	cmd := n.cluster.Command(n.Number, n.Binary, "backup", dir, "--only", "tables", "--pid", fmt.Sprint(n.Pid()))
+	if cmd.Stdout, cmd.Stderr = out, out; cmd.Start() != nil {
+		t.Fatal("the backup does not start")
+	}
+	return func() string {
+		t.Helper()
+		if err := cmd.Wait(); err != nil {
+			text, _ := os.ReadFile(log)
+			t.Fatalf("the backup: %v: %s", err, text)
+		}
+		return dir
+	}
+}
+
+// startRestored starts a node, which is in no cluster, on the tables of a backup or an archive.
+func startRestored(t *testing.T, source string, flags ...string) *Node {
+	folder := filepath.Join(t.TempDir(), "restored")
+	n := New(t, Options{Loopback: true, Args: func(int) []string { return []string{"--mysql-datadir", filepath.Join(folder, "mysql")} }}).Add()
+	runPanda(t, n, append([]string{"restore", source, "--data", folder, "--only", "tables"}, flags...)...)
+	n.Start()
+	return n
+}
+
+func TestBackupIgnoresGlobalVariables(t *testing.T) {
+	c := Start(t, Options{Loopback: true})
+	leader := c.Leader(0)
+	follower := c.Others(leader)[0]
+	leader.Must("CREATE DATABASE d; CREATE TABLE d.t (id INT PRIMARY KEY)")
+	writer, holder := leader.Connect(), connectReader(t, follower)
+	mustRun(t, writer, "SET GLOBAL panda_stale_reads = 1, GLOBAL sql_select_limit = 0, GLOBAL max_join_size = 1, GLOBAL autocommit = 0, GLOBAL character_set_results = utf16")
+	testenv.Await(t, "the variables", func() bool { return mustRun(t, holder, "SELECT @@global.max_join_size FROM mysql.user LIMIT 1") == "1" })
+	mustRun(t, holder, "FLUSH TABLES WITH READ LOCK") // the follower applies nothing
+	mustRun(t, writer, "INSERT d.t VALUES (1)")
+	wait := startBackup(t, follower)
+	Rest(time.Second) // for a backup that does not wait for the follower
+	mustRun(t, holder, "UNLOCK TABLES")
+	backup := wait()
+	if manifest, _ := os.ReadFile(filepath.Join(backup, "BACKUP")); !strings.Contains(string(manifest), `"binlog_mark"`) {
+		t.Errorf("the backup has no position in the binary log: %s", manifest)
+	}
+	expect(t, startRestored(t, backup), "SELECT COUNT(*) FROM d.t", "1")
+}
