@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -16,6 +17,8 @@ import (
 
 // shardsDir holds the spread shards of a backup, and of a restored data folder, by number.
 const shardsDir = tablesDir + topology.RestoredSuffix
+
+const unsureOfShards = "this backup lacks any shard that was created while this node was cut off: "
 
 // A ShardSource says which node has the tables of one of a cluster's shards.
 type ShardSource struct {
@@ -37,10 +40,13 @@ func folderOfShard(shard int) string {
 	return shardsDir + "/" + strconv.Itoa(shard)
 }
 
-// planShards returns the sources of the cluster's shards. It omits a local home shard, which is copied together with
-// the keys.
-func planShards(local *description) (sources []*source, err error) {
+// planShards returns the sources of the cluster's shards. It omits those that are already copied, and a local home
+// shard, which is copied together with the keys.
+func planShards(local *description, copied []ShardTables) (sources []*source, err error) {
 	for _, s := range local.Shards {
+		if slices.ContainsFunc(copied, func(c ShardTables) bool { return c.Shard == s.Shard }) {
+			continue
+		}
 		if s.Node == 0 {
 			return nil, fmt.Errorf("no live node has MySQL's shard %d; see panda cluster status, or pass --only keys", s.Shard)
 		}
@@ -70,6 +76,34 @@ func (t *taker) receiveShards(ctx context.Context, dial Dialer, sources []*sourc
 	}
 	if m.Tables != nil && layout != nil && len(layout.Patterns) > 0 {
 		m.Layout = layout
+	}
+	return nil
+}
+
+// receiveNewShards copies the shards that were created since the backup began, until there are no more: the other
+// shards' rows may refer to their databases. It fails if a database may have left the home shard, because the backup
+// could then lack that database.
+func (t *taker) receiveNewShards(ctx context.Context, dial Dialer, before *description, m *Manifest) error {
+	for before.Layout != nil {
+		now, err := dial.describe(ctx, 0)
+		if err != nil {
+			return err
+		}
+		if now.Layout == nil || !placesAlike(now.Layout, before.Layout) {
+			return errors.New("databases were spread during the backup; try again when panda cluster spread has ended")
+		}
+		if now.Unsure != "" && before.Unsure == "" {
+			t.note(unsureOfShards + now.Unsure)
+		}
+		sources, err := planShards(now, m.allShards())
+		if err != nil || len(sources) == 0 {
+			return err
+		}
+		if err := t.receiveShards(ctx, dial, sources, now.Layout, m); err != nil {
+			return err
+		}
+		slices.SortFunc(m.Shards, func(a, b ShardTables) int { return a.Shard - b.Shard })
+		before = now
 	}
 	return nil
 }

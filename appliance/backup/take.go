@@ -14,7 +14,6 @@ import (
 	"sync"
 
 	"github.com/pandabeardb/panda/cluster/route"
-	"github.com/pandabeardb/panda/cluster/topology"
 	"github.com/pandabeardb/panda/internal/durable"
 )
 
@@ -50,7 +49,7 @@ func Take(ctx context.Context, dial Dialer, dir string, parts Parts, p *Progress
 	sources, err := plan(ctx, dial, local, parts, note)
 	var shards []*source
 	if err == nil && parts.Tables {
-		shards, err = planShards(local)
+		shards, err = planShards(local, nil)
 	}
 	if err != nil {
 		return nil, err
@@ -72,7 +71,7 @@ func Take(ctx context.Context, dial Dialer, dir string, parts Parts, p *Progress
 		err = t.receiveShards(ctx, dial, shards, local.Layout, m)
 	}
 	if err == nil && parts.Tables {
-		err = checkPlacement(ctx, dial, local.Layout)
+		err = t.receiveNewShards(ctx, dial, local, m)
 	}
 	if err == nil {
 		m.LayoutPath = local.LayoutPath
@@ -82,19 +81,6 @@ func Take(ctx context.Context, dial Dialer, dir string, parts Parts, p *Progress
 		return nil, errors.Join(cmp.Or(ctx.Err(), err), undo())
 	}
 	return m, nil
-}
-
-// checkPlacement fails if a database may have left the home shard since the backup began, because the backup could then
-// lack that database.
-func checkPlacement(ctx context.Context, dial Dialer, before *topology.Layout) error {
-	if before == nil {
-		return nil
-	}
-	now, err := dial.describe(ctx, 0)
-	if err == nil && (now.Layout == nil || !placesAlike(now.Layout, before)) {
-		return errors.New("databases were spread during the backup; try again when panda cluster spread has ended")
-	}
-	return err
 }
 
 // plan decides what each node sends. The local node comes first, if it sends anything.
@@ -110,7 +96,7 @@ func plan(ctx context.Context, dial Dialer, local *description, parts Parts, not
 	if parts.Tables && local.Outside {
 		note("the cluster has MySQL tables, which this backup lacks; run panda backup on the host of a node that serves them")
 	} else if parts.Tables && local.Unsure != "" {
-		note("this backup lacks any shard that was created while this node was cut off: " + local.Unsure)
+		note(unsureOfShards + local.Unsure)
 	}
 	if q := (request{Op: opBackup, Node: local.Node, Slots: slots[local.Node], Tables: parts.Tables && hasHome, Sharded: local.Layout != nil}); q.Tables || q.Slots != nil {
 		sources = append(sources, &source{description: local, request: q})

@@ -61,3 +61,18 @@ func TestBackupIgnoresGlobalVariables(t *testing.T) {
 	}
 	expect(t, startRestored(t, backup), "SELECT COUNT(*) FROM d.t", "1")
 }
+
+func TestBackupHoldsAShardThatIsCreatedMeanwhile(t *testing.T) {
+	testenv.LongOnly(t) // the backup pauses for four seconds
+	n := Start(t, Options{Nodes: 1, Loopback: true}).Nodes[0]
+	n.Order("spread", "tenant", "--shards", "1")
+	holder := n.Connect()
+	mustRun(t, holder, "CREATE DATABASE shop; CREATE TABLE shop.t (id INT); LOCK TABLES shop.t WRITE")
+	wait := startBackup(t, n)
+	testenv.Await(t, "the backup to begin", func() bool { return strings.Contains(n.Log(), "starting an operation") })
+	n.Must("CREATE DATABASE tenant; CREATE TABLE tenant.t SELECT 7 id")
+	mustRun(t, holder, "UNLOCK TABLES")
+	restored := startRestored(t, wait())
+	restored.Order("init", "--mysql")
+	expect(t, restored, "SELECT id FROM tenant.t", "7")
+}
