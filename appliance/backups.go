@@ -42,6 +42,20 @@ type backups struct {
 	service  atomic.Pointer[backup.Service]
 	archiver atomic.Pointer[backup.Archiver] // nil: there is no archive
 	listener net.Listener                    // nil if the service is not listening
+
+	removed atomic.Bool // see backup.Cluster.Removed
+	member  atomic.Bool // noteMembership was last called with true
+}
+
+// noteMembership is called with true for each of a cluster's tables, and with false when the node is removed.
+func (n *Node) noteMembership(member bool) {
+	n.backups.removed.Store(!member)
+	if was := n.backups.member.Swap(member); was && member || !n.config.Persist.On() {
+		return
+	}
+	if err := backup.NoteRemoved(n.config.Persist.Folder, !member); err != nil {
+		n.log.Error("[archive] the data folder cannot record whether the node is in a cluster", "error", err)
+	}
 }
 
 func (b *backups) listen(s *backup.Service) {
@@ -117,6 +131,7 @@ func (n *Node) listenBackups() {
 	}
 	if m := n.member; m != nil {
 		s.Cluster = &backup.Cluster{Self: m.Self, Table: m.Router.Load, Ready: n.replica.Ready, Dial: m.DialBackup, OneOwner: n.replica.OneOwner,
+			Removed:   n.backups.removed.Load,
 			HasTables: func() bool { return m.State().MySQL != nil }, ServesTables: n.shards.Serves, Holders: n.shards.Holders, LayoutPath: n.shards.LayoutPath}
 	}
 	n.backups.listen(s)

@@ -107,6 +107,9 @@ func (a *Archiver) claimPart(part string) error {
 	case strings.Contains(string(own), lackingLine(part)):
 		return fmt.Errorf("the data was restored without its %s, or has lost them; restore them, or choose a new archive folder. To continue %s with the current data instead, %s",
 			part, a.Dir, a.adoptAdvice(archive, name))
+	case part == keysPart && strings.Contains(string(own), removedLine):
+		return fmt.Errorf("the node has left the cluster whose keys are in %s; join it again, or choose a new archive folder. To continue with the node's own keys instead, %s",
+			a.Dir, a.adoptAdvice(archive, name))
 	}
 	if err := os.Remove(filepath.Join(a.Dir, part, offName)); !errors.Is(err, fs.ErrNotExist) {
 		return err
@@ -133,4 +136,22 @@ func NoteLostKeys(dir string) error {
 		return err
 	}
 	return durable.WriteFile(name, append(own, lackingLine(keysPart)...), fileMode)
+}
+
+// removedLine is the extra line of OwnerFile from the time when a node is removed from a cluster until it enters one.
+const removedLine = "left its cluster\n"
+
+// NoteRemoved records whether a data folder's node has given its keys to a cluster and left, so that it does not archive
+// an empty keyspace after a restart. It does nothing unless the folder belongs to an archive.
+func NoteRemoved(dir string, removed bool) error {
+	name := filepath.Join(dir, OwnerFile)
+	own, err := os.ReadFile(name)
+	if err != nil || strings.Contains(string(own), removedLine) == removed {
+		return nil // an Archiver reports the error
+	}
+	text := strings.ReplaceAll(string(own), removedLine, "")
+	if removed {
+		text += removedLine
+	}
+	return durable.WriteFile(name, []byte(text), fileMode)
 }

@@ -72,6 +72,8 @@ type description struct {
 	Unsure     string           `json:"unsure,omitempty"` // the reason why the list of shards may be incomplete
 	// Outside means that the node's cluster has tables, but the node does not serve them.
 	Outside bool `json:"outside,omitempty"`
+	// Refuses means that the node runs MySQL but serves no tables, for example because it has left its cluster.
+	Refuses bool `json:"refuses,omitempty"`
 }
 
 // slotsByOwner returns the owners in ascending order, and the slots of each.

@@ -28,7 +28,7 @@ type node struct {
 	t                                 *testing.T
 	cmd                               *exec.Cmd
 	args                              []string
-	log                               string
+	log, cluster                      string
 	memcache, redis, admin, mysql, id string
 }
 

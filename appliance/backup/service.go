@@ -84,6 +84,8 @@ type Cluster struct {
 	Ready func(slot uint16) bool
 	Dial  func(context.Context, route.NodeID) (net.Conn, error)
 
+	Removed func() bool // the cluster goes on without this node, which has given up its keys
+
 	OneOwner func() bool // one node owns all slots, and serves all of Redis's databases
 
 	HasTables    func() bool                                                           // MySQL is enabled in the cluster
@@ -143,6 +145,8 @@ func (s *Service) perform(ctx context.Context, q *request, local bool, in *frame
 		return errors.New("the node's tables are not available here")
 	case len(q.Slots) > 0 && s.Keys == nil:
 		return errors.New("the node has no keys")
+	case len(q.Slots) > 0 && q.Op != opRestore && s.Cluster != nil && s.Cluster.Removed():
+		return errors.New("the node has left its cluster, and has none of its keys; back up and archive the cluster on one of its members")
 	case q.Op == opBinlog && q.Tables && s.TailLog != nil:
 		return s.sendBinlog(ctx, q, in, out)
 	case q.Op == opKeyLog && len(q.Slots) > 0:
@@ -291,6 +295,7 @@ func (s *Service) describe(ctx context.Context, local bool) *description {
 	}
 	if s.Tables != nil {
 		d.DataDir, d.UserTables = s.Tables.DataDir(), s.Tables.HasUserTables()
+		d.Refuses = d.DataDir == "" && !s.servesShards()
 	}
 	k := s.Keys
 	if k == nil {

@@ -95,6 +95,8 @@ func plan(ctx context.Context, dial Dialer, local *description, parts Parts, not
 	}
 	if parts.Tables && local.Outside {
 		note("the cluster has MySQL tables, which this backup lacks; run panda backup on the host of a node that serves them")
+	} else if parts.Tables && local.Refuses {
+		note("this backup has no tables, because the node serves none at the moment; see panda status")
 	} else if parts.Tables && local.Unsure != "" {
 		note(unsureOfShards + local.Unsure)
 	}
