@@ -122,7 +122,7 @@ func (n *Node) listenBackups() {
 		keys.ReadHistory = n.keyspace.ReadHistory
 	}
 	if srv := n.redis.server; srv != nil {
-		keys.Databases, keys.Functions, keys.LoadFunctions = int(n.config.Redis.Settings.Int("databases")), srv.Functions, srv.LoadFunctions
+		keys.Databases, keys.Functions, keys.LoadFunctions = int(n.config.Redis.Settings.Int("databases")), srv.Functions, n.redis.loadEverywhere
 		keys.Users = srv.UserLines
 	}
 	s := &backup.Service{Release: n.config.Version, Log: n.log, Keys: keys}

@@ -28,7 +28,7 @@ const sharingMax, sharingRetry = 10 * time.Second, 100 * time.Millisecond
 // definitions is both the request and the reply of queryDefinitions.
 type definitions struct {
 	Users     []redis.UserVersion    `json:"users"`
-	Libraries []redis.LibraryVersion `json:"libraries,omitempty"` // set only in a cluster with one owner, where the owner executes all FUNCTION commands
+	Libraries []redis.LibraryVersion `json:"libraries,omitempty"` // set by a restore, and by the one owner of a cluster, which executes all FUNCTION commands
 	Save      bool                   `json:"save,omitempty"`      // write the ACL file
 }
 
@@ -106,6 +106,20 @@ func (m *redisMembership) ShareDefinitions(save bool) error {
 			return err
 		}
 		time.Sleep(sharingRetry)
+	}
+}
+
+// loadEverywhere loads a backup's libraries on all live nodes.
+func (p *redisPart) loadEverywhere(ctx context.Context, texts [][]byte) error {
+	restored, err := p.server.RestoreFunctions(texts)
+	if err != nil || p.node.member == nil {
+		return err
+	}
+	for began := time.Now(); ; time.Sleep(sharingRetry) {
+		err := p.exchangeDefinitions(ctx, definitions{Libraries: restored}, p.liveOthers())
+		if !mayPass(err) || ctx.Err() != nil || time.Since(began) > sharingMax {
+			return err
+		}
 	}
 }
 

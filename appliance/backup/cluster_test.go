@@ -2,6 +2,7 @@ package backup_test
 
 import (
 	"fmt"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -56,4 +57,28 @@ func TestNodeThatHasLeftArchivesNoKeys(t *testing.T) {
 		n.join(first)
 		n.awaitArchived(time.Now())
 	}
+}
+
+func TestLiveRestoreSharesFunctions(t *testing.T) {
+	t.Parallel()
+	dir, owner, replica := filepath.Join(t.TempDir(), "backup"), startMember(t), startMember(t)
+	owner.order("init", "--one-owner")
+	replica.join(owner)
+	r := owner.dialRedis()
+	r.Call("FUNCTION", "LOAD", "#!lua name=l\nredis.register_function('f', function() return 7 end)")
+	panda(t, 0, "backup", dir, "--pid", owner.id)
+	r.Call("FUNCTION", "FLUSH") // the restored library must be newer than this deletion
+	panda(t, 0, "restore", dir, "--live", "--pid", owner.id)
+	owner.kill()
+	replica.leaveByForce()
+	if got := string(replica.dialRedis().Call("FCALL", "f", "0")); got != ":7\r\n" {
+		t.Errorf("the replica answers %q", got)
+	}
+}
+
+// leaveByForce makes the survivor of a cluster serve what it has.
+func (n *node) leaveByForce() {
+	testenv.Await(n.t, "leave --force", func() bool {
+		return exec.Command(testenv.Binary(n.t), "cluster", "leave", "--force", "--at", n.admin).Run() == nil
+	})
 }

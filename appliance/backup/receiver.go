@@ -30,7 +30,7 @@ func (s *Service) receive(ctx context.Context, q *request, in *frameReader, out 
 		}
 	}
 	if len(q.Functions) > 0 && k.LoadFunctions != nil {
-		if err := k.LoadFunctions(q.Functions); err != nil {
+		if err := k.LoadFunctions(ctx, q.Functions); err != nil {
 			return fmt.Errorf("functions: %w", err)
 		}
 	}

@@ -73,8 +73,8 @@ type Keyspace struct {
 
 	Databases     int // 0: Redis is not served, and the following fields are nil
 	Functions     func() [][]byte
-	LoadFunctions func(texts [][]byte) error
-	Users         func() []string // the lines of an ACL file
+	LoadFunctions func(ctx context.Context, texts [][]byte) error // in a cluster, on all live nodes
+	Users         func() []string                                 // the lines of an ACL file
 }
 
 // A Cluster is a node's view of its cluster.

@@ -1,6 +1,7 @@
 package redis
 
 import (
+	"bytes"
 	"errors"
 	"slices"
 	"time"
@@ -168,6 +169,20 @@ func (srv *Server) LoadFunctions(texts [][]byte) error {
 	srv.versions.mu.Lock()
 	defer srv.versions.mu.Unlock()
 	return srv.applyLibraries("", false, true, list...)
+}
+
+// RestoreFunctions loads libraries as FUNCTION RESTORE REPLACE does. It returns them with their new versions, which
+// other nodes may copy at once.
+func (srv *Server) RestoreFunctions(texts [][]byte) (restored []LibraryVersion, err error) {
+	if err := srv.loadFunctions(texts, false, true); err != nil {
+		return nil, err
+	}
+	for _, l := range srv.LibraryVersions() {
+		if l.Unsettled = false; slices.ContainsFunc(texts, func(text []byte) bool { return bytes.Equal(text, l.Text) }) {
+			restored = append(restored, l)
+		}
+	}
+	return restored, nil
 }
 
 func (srv *Server) loadFunctions(texts [][]byte, flush, replace bool) error {
