@@ -1,6 +1,7 @@
 package appliance
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -114,7 +115,7 @@ func (b *backups) close() {
 // protocols.
 func (n *Node) listenBackups() {
 	keys := &backup.Keyspace{Store: n.store, Stream: n.effects, Objects: n.objects, OnLoop: func(f func()) { n.net.Post(0, f) }, LogIsFull: n.firstLoopMustWait,
-		Logins: n.keyLogins}
+		Logins: n.keyLogins, Commit: n.commitKeys}
 	if n.tier != nil {
 		keys.FetchTier = n.fetchTier
 	}
@@ -206,6 +207,25 @@ func findArchiveFolder(a *config.Archive) (err error) {
 	}
 	a.Folder, err = filepath.Abs(a.Folder)
 	return err
+}
+
+// replicasWaitMax bounds a restore's wait for replicas. The voters drop a replica that is silent much sooner.
+const replicasWaitMax = time.Minute
+
+// commitKeys implements backup.Keyspace.Commit.
+func (n *Node) commitKeys(ctx context.Context) error {
+	if n.member != nil && n.config.Cluster.Confirms() {
+		for barrier, began := n.replica.Barrier(), time.Now(); n.confirmed.Load() < barrier; time.Sleep(time.Millisecond) {
+			if ctx.Err() != nil || time.Since(began) > replicasWaitMax {
+				return errors.New("the replicas have not confirmed the keys; see panda cluster status")
+			}
+			n.replica.FlushNow()
+		}
+	}
+	if n.keyspace != nil && n.keyspace.Logs() {
+		return n.keyspace.Sync()
+	}
+	return nil
 }
 
 func (n *Node) firstLoopMustWait() bool {

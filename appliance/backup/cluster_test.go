@@ -5,6 +5,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -81,4 +82,24 @@ func (n *node) leaveByForce() {
 	testenv.Await(n.t, "leave --force", func() bool {
 		return exec.Command(testenv.Binary(n.t), "cluster", "leave", "--force", "--at", n.admin).Run() == nil
 	})
+}
+
+func TestLiveRestoreWaitsForReplicas(t *testing.T) {
+	testenv.LongOnly(t) // a silent replica is awaited for some seconds
+	t.Parallel()
+	const quorum = "--set=cluster.level=quorum"
+	dir, owner, replica := filepath.Join(t.TempDir(), "backup"), startMember(t, quorum), startMember(t, quorum)
+	owner.dialRedis().Call("SET", "k", "1")
+	panda(t, 0, "backup", dir, "--pid", owner.id)
+	restore := []string{"restore", dir, "--live", "--overwrite", "--pid", owner.id}
+	panda(t, 0, restore...) // outside a cluster
+	owner.order("init", "--one-owner")
+	panda(t, 0, restore...) // without replicas
+	replica.join(owner)
+	panda(t, 0, restore...)
+	must(t, replica.cmd.Process.Signal(syscall.SIGSTOP))
+	panda(t, 0, restore...)
+	if !strings.Contains(owner.order("status", "--json"), `"down":true`) {
+		t.Error("the restore has ended while a replica without the keys still counted")
+	}
 }

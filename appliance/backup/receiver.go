@@ -37,7 +37,10 @@ func (s *Service) receive(ctx context.Context, q *request, in *frameReader, out 
 	for last := k.Stream.Open(); k.Stream.Flush() < last && ctx.Err() == nil; {
 		time.Sleep(time.Millisecond)
 	}
-	if err := s.checkOwned(q.Slots); err != nil {
+	if err := k.Commit(ctx); err != nil {
+		return err
+	}
+	if err := s.checkOwned(q.Slots); err != nil { // the barrier also passes the changes that a former owner has lost
 		return err
 	}
 	return writeMessage(out, report{Done: true, Evicted: k.Store.Stats().Evictions - evictions})

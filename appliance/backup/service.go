@@ -68,6 +68,8 @@ type Keyspace struct {
 	OnLoop func(f func())
 	// LogIsFull reports, on that loop, whether writes must wait.
 	LogIsFull func() bool
+	// Commit waits until all changes so far are in the log, if there is one, and on the replicas, if replies wait for them.
+	Commit func(context.Context) error
 	// Logins names the protocols whose clients must log in.
 	Logins func() []string
 

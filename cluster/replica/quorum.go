@@ -62,6 +62,14 @@ func (r *Replicator) FlushNow() {
 	r.nudge()
 }
 
+// Barrier returns what Env.Confirmed must reach before a reply may reveal all changes made so far. Any goroutine may
+// call it.
+func (r *Replicator) Barrier() uint64 {
+	l := Log{r: r}
+	l.ObserveAll()
+	return uint64(l.seen)
+}
+
 // A commitPoint is a group of changes that is confirmed once each follower has acknowledged the given number of
 // frames.
 type commitPoint struct {
