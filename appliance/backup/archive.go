@@ -199,7 +199,7 @@ func (a *Archive) RestoreLive(ctx context.Context, t time.Time, dial Dialer, ove
 	}
 	r.KeysTime = t
 	err = r.withKeys(keys, "", func(b *Backup) (err error) {
-		result, err = b.RestoreLive(ctx, dial, overwrite, p)
+		result, err = b.RestoreLive(ctx, dial, overwrite, inexact, p)
 		return err
 	})
 	result.KeysTime, result.Warnings = t, append(r.Warnings, result.Warnings...)

@@ -9,6 +9,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/pandabeardb/panda/internal/durable"
@@ -43,7 +44,7 @@ func (a *Archiver) archiveKeys(ctx context.Context, j *job) (err error) {
 		case err != nil || r.Done:
 			return c.wrap(err)
 		case !r.Through.IsZero():
-			err = w.commit(r.Through)
+			err = w.commitIfOwner(ctx, r.Through)
 		default:
 			if r.Keys != nil && w.from.IsZero() { // the first keyState marks the end of the scan
 				w.from = r.Keys.Time
@@ -90,7 +91,8 @@ type changesWriter struct {
 	out       *bufio.Writer
 	extent    extent
 	committed int64
-	journal   *journal // nil until the scan is complete
+	journal   *journal  // nil until the scan is complete
+	confirmAt time.Time // the earliest time at which the voters are asked again
 }
 
 func (w *changesWriter) add(kind byte, payload []byte) (err error) {
@@ -107,6 +109,30 @@ func (w *changesWriter) add(kind byte, payload []byte) (err error) {
 		w.out = bufio.NewWriterSize(io.MultiWriter(w.file, &w.extent), 2*bufferBytes)
 	}
 	return writeFrame(w.out, kind, payload)
+}
+
+// confirmWaitMax bounds the wait for the voters, during which the node's changes queue up. A pause of the same length
+// follows each failure.
+const confirmWaitMax = time.Second
+
+// commitIfOwner commits once the voters have confirmed that the job's node still has its slots, because an owner that is
+// cut off does not know that it was replaced. Without an answer, a later commit covers the changes.
+func (w *changesWriter) commitIfOwner(ctx context.Context, through time.Time) error {
+	j, s := w.job, w.job.archiver.service
+	if time.Now().Before(w.confirmAt) {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, confirmWaitMax)
+	defer cancel()
+	if !s.refreshTable(ctx) {
+		w.confirmAt = time.Now().Add(confirmWaitMax)
+		j.noteFailure(errors.New("no majority of the voters confirms who owns the keys; see panda cluster status"))
+		return nil
+	}
+	if t := s.table(); t != nil && slices.ContainsFunc(j.slots, func(slot uint16) bool { return t.Owner(slot) != j.node }) {
+		return errors.New("its slots have another owner")
+	}
+	return w.commit(through)
 }
 
 func (w *changesWriter) commit(through time.Time) error {

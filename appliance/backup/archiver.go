@@ -126,6 +126,13 @@ func (j *job) progress(from, through time.Time, failure error) {
 	j.from, j.through, j.failure = from, through, failure
 }
 
+// noteFailure is like progress, for an attempt that has not extended the series.
+func (j *job) noteFailure(failure error) {
+	j.archiver.mu.Lock()
+	defer j.archiver.mu.Unlock()
+	j.failure = failure
+}
+
 // hurry requests a new copy ahead of schedule, and reports whether the request was granted.
 func (j *job) hurry() bool {
 	a, p := j.archiver, j.part

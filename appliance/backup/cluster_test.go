@@ -103,3 +103,38 @@ func TestLiveRestoreWaitsForReplicas(t *testing.T) {
 		t.Error("the restore has ended while a replica without the keys still counted")
 	}
 }
+
+// An owner cannot tell dead voters from a partition behind which they have replaced it.
+func TestOwnerWithoutAMajority(t *testing.T) {
+	testenv.LongOnly(t)
+	t.Parallel()
+	root := t.TempDir()
+	at := func(name string) string { return filepath.Join(root, name) }
+	owner, others := startMember(t, "--data", at("data"), "--archive", at("archive")), []*node{startMember(t), startMember(t)}
+	owner.order("init", "--one-owner")
+	signal := func(s syscall.Signal) { must(t, others[0].cmd.Process.Signal(s), others[1].cmd.Process.Signal(s)) }
+	for _, n := range others {
+		n.join(owner)
+	}
+	testenv.Await(t, "three voters", func() bool { return strings.Count(owner.order("status", "--json"), `"voter":true`) == 3 })
+	owner.awaitArchived(time.Now())
+	signal(syscall.SIGSTOP)
+	owner.dialRedis().Call("SET", "k", "1")
+	if out := panda(t, 0, "backup", at("backup"), "--pid", owner.id); !strings.Contains(out, "no majority") {
+		t.Errorf("the backup says: %s", out)
+	}
+	wantRefusal(t, "no majority", "restore", at("backup"), "--data", at("refused"))
+	live := []string{"restore", at("backup"), "--live", "--pid", startNode(t).id}
+	wantRefusal(t, "no majority", live...)
+	panda(t, 0, append(live, "--allow-inexact")...)
+
+	owner.awaitStatus("confirms who owns the keys")
+	if out := panda(t, 0, "restore", at("archive"), "--data", at("before"), "--until", "end"); strings.Contains(out, "keys     1") {
+		t.Errorf("the archive has advanced: %s", out)
+	}
+	signal(syscall.SIGCONT)
+	owner.awaitArchived(time.Now())
+	if out := panda(t, 0, "restore", at("archive"), "--data", at("after"), "--until", "end"); !strings.Contains(out, "keys     1") {
+		t.Errorf("the archive has not caught up: %s", out)
+	}
+}

@@ -27,10 +27,17 @@ type target struct {
 }
 
 // RestoreLive writes the backup's keys into the dialled node, or into its cluster. Unless overwrite is set, the
-// destination must have no keys.
-func (b *Backup) RestoreLive(ctx context.Context, dial Dialer, overwrite bool, p *Progress) (r Restored, err error) {
+// destination must have no keys. `inexact` is as in Destination.
+func (b *Backup) RestoreLive(ctx context.Context, dial Dialer, overwrite, inexact bool, p *Progress) (r Restored, err error) {
 	if b.Keys == nil {
 		return r, errors.New("the backup has no keys; tables are restored into a directory")
+	}
+	if reason := b.Keys.doubt(); reason != "" {
+		accepting := restorer{to: Destination{Inexact: inexact}}
+		if err := accepting.inexact(reason); err != nil {
+			return r, err
+		}
+		r.Warnings = accepting.Warnings
 	}
 	local, err := dial.describe(ctx, 0)
 	if err != nil {

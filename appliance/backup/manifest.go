@@ -73,6 +73,18 @@ type NodeKeys struct {
 	// CacheMarks is slab.Store.CacheMarks, if memcache's separate keys were flushed during the backup. Such a flush is
 	// not in the stream of effects.
 	CacheMarks []uint64 `json:"cache_marks,omitempty"`
+	// Unconfirmed means that the node reached no majority of the voters, so it may no longer have been the owner.
+	Unconfirmed bool `json:"unconfirmed,omitempty"`
+}
+
+// doubt returns the reason why the keys may be outdated, or "".
+func (k *Keys) doubt() string {
+	if k != nil {
+		if i := slices.IndexFunc(k.Nodes, func(n NodeKeys) bool { return n.Unconfirmed }); i >= 0 {
+			return fmt.Sprintf("node %d reached no majority of the voters during the backup; if another node had taken over, the backup lacks that node's writes", k.Nodes[i].Node)
+		}
+	}
+	return ""
 }
 
 // Tables describes the MySQL data directory of a backup.

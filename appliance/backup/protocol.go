@@ -130,6 +130,8 @@ type cut struct {
 	Users      []string               `json:"users,omitempty"`
 	Files      []datadir.SnapshotFile `json:"files"`
 	State      mysqld.SnapshotState   `json:"state"`
+
+	Unconfirmed bool `json:"unconfirmed,omitempty"` // as in NodeKeys
 }
 
 type slotSet [slab.Slots]bool

@@ -123,6 +123,9 @@ func (b *Backup) Restore(ctx context.Context, to Destination, p *Progress) (_ Re
 	case keys:
 		r.warn("the backup has no keys, and keys that were written later are not in the binary log")
 	}
+	if reason := b.Keys.doubt(); err == nil && keys && reason != "" {
+		err = r.inexact(reason)
+	}
 	if err == nil && to.Replay != nil {
 		logs, err = r.findLogs(b)
 	}

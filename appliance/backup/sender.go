@@ -74,7 +74,7 @@ func (s *sender) run(ctx context.Context, in *frameReader) error {
 	if err != nil {
 		return err
 	}
-	if err := s.finishKeys(ctx, m.group); err != nil {
+	if err := s.finishKeys(ctx, &m); err != nil {
 		return err
 	}
 	if err := writeMessage(s.out, report{Cut: &m.cut}); err != nil {
@@ -265,13 +265,13 @@ func (s *sender) awaitGroup(ctx context.Context, group record.Group) error {
 	return nil
 }
 
-// finishKeys sends the changes up to the last group.
-func (s *sender) finishKeys(ctx context.Context, last record.Group) error {
+// finishKeys sends the changes up to the moment's group, and checks that the node still owned the slots.
+func (s *sender) finishKeys(ctx context.Context, m *moment) error {
 	if s.queue == nil {
 		return nil
 	}
 	stream := s.service.Keys.Stream
-	if err := s.awaitGroup(ctx, last); err != nil {
+	if err := s.awaitGroup(ctx, m.group); err != nil {
 		return err
 	}
 	stream.Detach(s.queue)
@@ -280,8 +280,8 @@ func (s *sender) finishKeys(ctx context.Context, last record.Group) error {
 		if lost {
 			return errTooSlow
 		}
-		if records == nil || group > last {
-			s.queue = nil
+		if records == nil || group > m.group {
+			s.queue, m.Unconfirmed = nil, !s.service.refreshTable(ctx)
 			return s.service.checkOwned(s.request.Slots)
 		}
 		if err := s.sendRecords(frameChanges, records); err != nil {

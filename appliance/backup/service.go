@@ -85,6 +85,8 @@ type Cluster struct {
 	Table func() *route.Table // nil: the node has not joined a cluster
 	Ready func(slot uint16) bool
 	Dial  func(context.Context, route.NodeID) (net.Conn, error)
+	// Refresh waits until Table has everything that the voters had committed before the call. It needs a majority of them.
+	Refresh func(context.Context) error
 
 	Removed func() bool // the cluster goes on without this node, which has given up its keys
 
@@ -272,6 +274,12 @@ func (s *Service) checkOwned(slots []uint16) error {
 		}
 	}
 	return nil
+}
+
+// refreshTable reports whether the node's table is current. If not, other nodes may have taken over slots that the
+// table does not show.
+func (s *Service) refreshTable(ctx context.Context) bool {
+	return s.table() == nil || s.Cluster.Refresh(ctx) == nil
 }
 
 func (s *Service) servesShards() bool { return s.Cluster != nil && s.Cluster.ServesTables() }

@@ -80,6 +80,9 @@ func Take(ctx context.Context, dial Dialer, dir string, parts Parts, p *Progress
 	if err != nil {
 		return nil, errors.Join(cmp.Or(ctx.Err(), err), undo())
 	}
+	if reason := m.Keys.doubt(); reason != "" {
+		note("WARNING: " + reason + ". A restore of its keys needs --allow-inexact")
+	}
 	return m, nil
 }
 

@@ -146,7 +146,7 @@ func (w *keyWriter) abandon() {
 }
 
 func (w *keyWriter) describe(c *cut) NodeKeys {
-	w.node.Databases, w.node.CacheMarks = c.Databases, c.CacheMarks
+	w.node.Databases, w.node.CacheMarks, w.node.Unconfirmed = c.Databases, c.CacheMarks, c.Unconfirmed
 	for stored := range w.databases {
 		if db, ok := clientDatabase(c.Databases, stored); ok && db != slab.CacheDB {
 			w.node.Highest = max(w.node.Highest, int(db))

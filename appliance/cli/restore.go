@@ -118,8 +118,6 @@ func (o *restoreOptions) check(source string) error {
 		return errors.New("name one destination: --data DIR, --mysql-datadir DIR or --live")
 	case !o.live && o.overwrite:
 		return errors.New("--overwrite requires --live; a directory is never overwritten, so move the old one away")
-	case o.live && o.inexact && !archive:
-		return errors.New("--allow-inexact applies only to a restore into a directory or from an archive")
 	case !o.live && o.node.isGiven():
 		return errors.New("--pid and --pid-file require --live")
 	case o.live && !parts.Keys:
@@ -170,7 +168,7 @@ func (o *restoreOptions) restoreLive(ctx context.Context, b *backup.Backup, p *b
 	if err != nil {
 		return "", err
 	}
-	r, err := b.RestoreLive(ctx, dial, o.overwrite, p)
+	r, err := b.RestoreLive(ctx, dial, o.overwrite, o.inexact, p)
 	if err != nil {
 		return "", err
 	}
