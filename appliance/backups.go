@@ -135,6 +135,9 @@ func (n *Node) listenBackups() {
 			Removed: n.backups.removed.Load, Refresh: m.Refresh,
 			HasTables: func() bool { return m.State().MySQL != nil }, ServesTables: n.shards.Serves, Holders: n.shards.Holders, LayoutPath: n.shards.LayoutPath}
 	}
+	if err := s.CheckRestoredShards(); err != nil {
+		n.log.Warn("[mysql] " + err.Error())
+	}
 	n.backups.listen(s)
 	parts := backup.Parts{Keys: n.config.Persist.On(), Tables: n.mysql != nil}
 	if a := n.config.Archive; a.Folder != "" && (parts.Keys || parts.Tables) {

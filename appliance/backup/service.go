@@ -159,6 +159,9 @@ func (s *Service) perform(ctx context.Context, q *request, local bool, in *frame
 		return errors.New("another backup or restore is running")
 	}
 	defer s.busy.Unlock()
+	if err := s.CheckRestoredShards(); err != nil && q.Tables {
+		return err
+	}
 	for began := time.Now(); s.checkOwned(q.Slots) != nil && time.Since(began) < handoverWaitMax && ctx.Err() == nil; {
 		time.Sleep(drainEvery)
 	}

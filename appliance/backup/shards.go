@@ -6,11 +6,13 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
 
 	"github.com/pandabeardb/panda/cluster/route"
+	"github.com/pandabeardb/panda/cluster/sqlcluster"
 	"github.com/pandabeardb/panda/cluster/topology"
 	"github.com/pandabeardb/panda/internal/durable"
 )
@@ -128,7 +130,17 @@ func writeLayout(staging string, layout topology.Layout, shards []ShardTables) e
 	for _, s := range shards {
 		layout.Shards = append(layout.Shards, s.Shard)
 	}
-	text, err := json.Marshal(layout)
+	restored := sqlcluster.RestoredLayout{Layout: layout}
+	entries, err := os.ReadDir(filepath.Join(staging, tablesDir))
+	if err != nil {
+		return err
+	}
+	for _, e := range entries {
+		if e.IsDir() {
+			restored.HomeFolders = append(restored.HomeFolders, e.Name())
+		}
+	}
+	text, err := json.Marshal(restored)
 	if err == nil {
 		err = durable.MkdirAll(filepath.Join(staging, shardsDir), dirMode)
 	}
@@ -136,4 +148,17 @@ func writeLayout(staging string, layout topology.Layout, shards []ShardTables) e
 		return err
 	}
 	return durable.WriteFile(filepath.Join(staging, shardsDir, topology.LayoutFile), text, fileMode)
+}
+
+// CheckRestoredShards fails if the node serves a restored home shard without the spread shards beside it.
+func (s *Service) CheckRestoredShards() error {
+	if s.Tables == nil || s.servesShards() {
+		return nil
+	}
+	home := s.Tables.DataDir()
+	dir := home + topology.RestoredSuffix
+	if entries, _ := os.ReadDir(dir); home == "" || len(entries) < 2 || !exists(filepath.Join(dir, topology.LayoutFile)) {
+		return nil
+	}
+	return fmt.Errorf("the restored databases in %s are not served or backed up until you run panda cluster init --mysql; if you do not need them, move that folder away", dir)
 }

@@ -3,12 +3,14 @@ package sqlcluster
 import (
 	"context"
 	"errors"
+	"fmt"
 	"path/filepath"
 	"slices"
 	"strconv"
 
 	"github.com/pandabeardb/panda/cluster/route"
 	"github.com/pandabeardb/panda/cluster/topology"
+	"github.com/pandabeardb/panda/disk/datadir"
 )
 
 // Holders returns the cluster's layout, and for each shard the nearest live voter, or 0. The layout is nil unless this
@@ -37,16 +39,41 @@ func (n *Node) Holders(ctx context.Context) (layout *topology.Layout, nodes map[
 // Serves reports whether this node serves the cluster's tables.
 func (n *Node) Serves() bool { return n.membership.Load() != nil }
 
+// A RestoredLayout is the content of topology.LayoutFile.
+type RestoredLayout struct {
+	topology.Layout
+	// HomeFolders lists the folders of the home shard as it was restored. A move may have left an original among them.
+	HomeFolders []string `json:"home_folders"`
+}
+
 // restoredLayout returns the layout of the spread shards that a restore has placed next to the node's own data
 // directory. It returns nil if there are none.
-func (n *Node) restoredLayout() (layout *topology.Layout, err error) {
-	if err := readJSON(filepath.Join(n.restoredDir(), topology.LayoutFile), &layout); err != nil || layout == nil {
+func (n *Node) restoredLayout() (*topology.Layout, error) {
+	var l *RestoredLayout
+	if err := readJSON(filepath.Join(n.restoredDir(), topology.LayoutFile), &l); err != nil || l == nil {
 		return nil, err
 	}
-	if slices.ContainsFunc(layout.Shards, func(shard int) bool { return !exists(n.ownDirectory(shard)) }) {
+	if slices.ContainsFunc(l.Shards, func(shard int) bool { return !exists(n.ownDirectory(shard)) }) {
 		return nil, errors.New(n.restoredDir() + " lacks some shards of the backup; restore the backup again")
 	}
-	return layout, nil
+	return &l.Layout, n.server.InspectOwn(func(dir *datadir.Dir, _ bool) error { return l.checkHome(dir) })
+}
+
+// checkHome fails if the layout would hide a database that was created since the restore.
+func (l *RestoredLayout) checkHome(dir *datadir.Dir) error {
+	m := topology.MySQL{SpreadShards: l.SpreadShards, FoldNames: l.FoldNames, Patterns: l.Patterns, AtHome: l.AtHome}
+	schemas, err := dir.SchemaNames()
+	var hidden []string
+	for _, s := range schemas {
+		if m.ShardOf(s.Schema) != topology.HomeShard && !slices.Contains(l.HomeFolders, filepath.Clean(s.Path)) {
+			hidden = append(hidden, s.Schema)
+		}
+	}
+	if err != nil || hidden == nil {
+		return err
+	}
+	return fmt.Errorf("the restored cluster serves %s from other shards, which would hide the databases of those names that this node has now; "+
+		"dump and drop them, repeat the command, and load the dumps", listNames(hidden))
 }
 
 func (n *Node) restoredDir() string {

@@ -47,6 +47,9 @@ func (n *Node) checkOffer(ctx context.Context) (former *topology.MySQL, err erro
 	}
 	c := n.consent.Load()
 	if c.Cluster == "" {
+		if _, err := n.restoredLayout(); err != nil {
+			return nil, err
+		}
 		return nil, n.server.InspectOwn(func(dir *datadir.Dir, _ bool) error { return errors.Join(checkTables(dir), n.checkRoom()) })
 	}
 	folders := (&disk{path: n.config.ReplicaDir}).folders()

@@ -76,3 +76,20 @@ func TestBackupHoldsAShardThatIsCreatedMeanwhile(t *testing.T) {
 	restored.Order("init", "--mysql")
 	expect(t, restored, "SELECT id FROM tenant.t", "7")
 }
+
+func TestRestoredShardsBeforeInit(t *testing.T) {
+	first := startWithTarget(t, Options{Nodes: 1, Loopback: true}).Nodes[0]
+	first.Must("CREATE TABLE first.t SELECT 7 id")
+	n := startRestored(t, startBackup(t, first)())
+	n.Must("CREATE DATABASE first; CREATE DATABASE other")
+	out, err := n.cluster.Command(n.Number, n.Binary, "backup", filepath.Join(t.TempDir(), "backup"), "--pid", fmt.Sprint(n.Pid())).CombinedOutput()
+	const advice = "until you run panda cluster init --mysql"
+	if err == nil || !strings.Contains(string(out), advice) || !strings.Contains(n.Log(), "[mysql] the restored databases") {
+		t.Errorf("a backup gives %v: %s", err, out)
+	}
+	refuses(t, n, `serves "first" from other shards`, "init", "--mysql")
+	n.Must("DROP DATABASE first")
+	n.Order("init", "--mysql")
+	expect(t, n, "SELECT id FROM first.t", "7")
+	startBackup(t, n)()
+}
