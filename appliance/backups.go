@@ -132,7 +132,7 @@ func (n *Node) listenBackups() {
 	}
 	if m := n.member; m != nil {
 		s.Cluster = &backup.Cluster{Self: m.Self, Table: m.Router.Load, Ready: n.replica.Ready, Dial: m.DialBackup, OneOwner: n.replica.OneOwner,
-			Removed: n.backups.removed.Load, Refresh: m.Refresh,
+			Removed: n.backups.removed.Load, Refresh: m.Refresh, IsMoving: n.shards.IsMoving,
 			HasTables: func() bool { return m.State().MySQL != nil }, ServesTables: n.shards.Serves, Holders: n.shards.Holders, LayoutPath: n.shards.LayoutPath}
 	}
 	if err := s.CheckRestoredShards(); err != nil {

@@ -10,7 +10,6 @@ import (
 	"os"
 	"path"
 	"path/filepath"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -110,8 +109,10 @@ func (a *tableArchiver) resume(current era) (*tableSeries, error) {
 func (a *tableArchiver) begin(ctx context.Context, j *job) (*tableSeries, error) {
 	if layout, _, err := a.locate(ctx); err != nil {
 		return nil, err
-	} else if name := waitingDatabase(layout); name != "" {
-		return nil, fmt.Errorf("the database %s has yet to move to its shard; if panda cluster spread has failed, repeat it", name)
+	} else if layout != nil {
+		if moving, err := a.service.Cluster.IsMoving(ctx); err != nil || moving { // the end of each move would make the copy useless
+			return nil, cmp.Or(err, errors.New("a database has yet to move to its shard; wait for panda cluster spread, or cancel it"))
+		}
 	}
 	s := &series{dir: a.newSeriesDir(tablesPart, 0), seriesHead: seriesHead{Slots: bitsOf([]uint16{0}), Era: j.era, Follows: j.follows}}
 	if err := markUnfinished(s.dir); err != nil {
@@ -134,19 +135,6 @@ func (a *tableArchiver) begin(ctx context.Context, j *job) (*tableSeries, error)
 	}
 	a.service.Log.Info("[archive] a backup of the tables was taken", "in", s.dir)
 	return a.open(s)
-}
-
-// waitingDatabase returns a database whose move is in progress or has failed, or "". For such a database the layout
-// does not say for certain which shard has its rows.
-func waitingDatabase(l *topology.Layout) string {
-	if l == nil {
-		return ""
-	}
-	m := topology.MySQL{SpreadShards: l.SpreadShards, FoldNames: l.FoldNames, Patterns: l.Patterns}
-	if i := slices.IndexFunc(l.AtHome, func(name string) bool { return m.Destination(name) != topology.HomeShard }); i >= 0 {
-		return l.AtHome[i]
-	}
-	return ""
 }
 
 func (a *Archiver) open(stored *series) (*tableSeries, error) {

@@ -95,6 +95,7 @@ type Cluster struct {
 	HasTables    func() bool                                                           // MySQL is enabled in the cluster
 	ServesTables func() bool                                                           // this node serves the cluster's tables
 	Holders      func(context.Context) (*topology.Layout, map[int]route.NodeID, error) // as sqlcluster.Node.Holders
+	IsMoving     func(context.Context) (bool, error)                                   // as sqlcluster.Node.IsMoving
 	LayoutPath   func() string                                                         // as sqlcluster.Node.LayoutPath
 }
 

@@ -36,6 +36,27 @@ func (n *Node) Holders(ctx context.Context) (layout *topology.Layout, nodes map[
 	return layout, nodes, err
 }
 
+// IsMoving reports whether a database is on its way to its shard. One whose move has failed or was cancelled is not.
+func (n *Node) IsMoving(ctx context.Context) (bool, error) {
+	t := n.membership.Load()
+	if t == nil {
+		return false, nil
+	}
+	m := t.view.Load().state.MySQL
+	names := slices.DeleteFunc(slices.Clone(m.AtHome), func(name string) bool { return m.Destination(name) == topology.HomeShard })
+	if len(names) == 0 {
+		return false, nil
+	}
+	var reply movesReply
+	if err := t.askLeader(ctx, homeWaitMax, databasesRequest{Watch: names}, &reply); err != nil {
+		if !t.member.AllReadResults() { // release 1.0.0-rc1 answers with a list of databases
+			err = errOlderNode
+		}
+		return false, err
+	}
+	return reply.Unfinished > 0, nil
+}
+
 // Serves reports whether this node serves the cluster's tables.
 func (n *Node) Serves() bool { return n.membership.Load() != nil }
 

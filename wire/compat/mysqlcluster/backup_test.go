@@ -93,3 +93,47 @@ func TestRestoredShardsBeforeInit(t *testing.T) {
 	expect(t, n, "SELECT id FROM first.t", "7")
 	startBackup(t, n)()
 }
+
+func TestArchiveContinuesAfterACancelledMove(t *testing.T) {
+	testenv.LongOnly(t)
+	archive, data := filepath.Join(t.TempDir(), "archive"), t.TempDir()
+	n := startWithTarget(t, Options{Nodes: 1, Loopback: true, Args: func(int) []string { return []string{"--data", data, "--archive", archive} }}).Nodes[0]
+	n.Must("CREATE DATABASE shop; CREATE TABLE shop.t (id INT)")
+	holder, rows := n.Connect(), 0
+	awaitArchived := func() {
+		t.Helper()
+		now := time.Now().Add(time.Second).Truncate(time.Second).Add(time.Second)
+		testenv.Await(t, "the archive", func() bool {
+			Rest(time.Second / 2)
+			return n.cluster.Command(n.Number, n.Binary, "restore", archive, "--only", "tables", "--data", filepath.Join(t.TempDir(), "d"), "--until", now.Format(time.RFC3339)).Run() == nil
+		})
+		restored := startRestored(t, archive, "--until", "end")
+		restored.Order("init", "--mysql")
+		expect(t, restored, "SELECT COUNT(*) FROM shop.t", fmt.Sprint(rows))
+		restored.Order("spread", "shop")
+		expect(t, restored, "SELECT COUNT(*) FROM shop.t", fmt.Sprint(rows))
+	}
+	for range 2 { // the second attempt does not change the layout, so its partial copy is in the archived log
+		mustRun(t, holder, "BEGIN; INSERT shop.t VALUES (1)")
+		ended := make(chan error, 1)
+		go func() {
+			_, err := n.TryOrder("spread", "shop")
+			ended <- err
+		}()
+		testenv.Await(t, "the copy", func() bool { return hasFile(n, 1, "shop/t.frm") })
+		during := startBackup(t, n)()
+		if n.Order("spread", "--cancel", "shop"); <-ended == nil {
+			t.Fatal("the cancelled move succeeded")
+		}
+		restored := startRestored(t, during)
+		restored.Order("init", "--mysql")
+		expect(t, restored, "SELECT COUNT(*) FROM shop.t", fmt.Sprint(rows))
+		mustRun(t, holder, "COMMIT")
+		rows++
+		awaitArchived()
+	}
+	n.Order("spread", "shop")
+	n.Must("INSERT shop.t VALUES (1)")
+	rows++
+	awaitArchived()
+}
