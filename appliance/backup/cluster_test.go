@@ -26,6 +26,11 @@ func (n *node) order(args ...string) string {
 	return panda(n.t, 0, append(append([]string{"cluster"}, args...), "--at", n.admin)...)
 }
 
+// clusterStatus returns the status as JSON without spaces.
+func (n *node) clusterStatus() string {
+	return strings.ReplaceAll(n.order("status", "--json"), " ", "")
+}
+
 func (n *node) join(member *node) {
 	n.t.Helper()
 	n.order("join", member.cluster, strings.Fields(member.order("token"))[0], "--wait")
@@ -61,6 +66,7 @@ func TestNodeThatHasLeftArchivesNoKeys(t *testing.T) {
 }
 
 func TestLiveRestoreSharesFunctions(t *testing.T) {
+	testenv.LongOnly(t)
 	t.Parallel()
 	dir, owner, replica := filepath.Join(t.TempDir(), "backup"), startMember(t), startMember(t)
 	owner.order("init", "--one-owner")
@@ -99,7 +105,7 @@ func TestLiveRestoreWaitsForReplicas(t *testing.T) {
 	panda(t, 0, restore...)
 	must(t, replica.cmd.Process.Signal(syscall.SIGSTOP))
 	panda(t, 0, restore...)
-	if !strings.Contains(owner.order("status", "--json"), `"down":true`) {
+	if !strings.Contains(owner.clusterStatus(), `"alive":false`) {
 		t.Error("the restore has ended while a replica without the keys still counted")
 	}
 }
@@ -116,7 +122,7 @@ func TestOwnerWithoutAMajority(t *testing.T) {
 	for _, n := range others {
 		n.join(owner)
 	}
-	testenv.Await(t, "three voters", func() bool { return strings.Count(owner.order("status", "--json"), `"voter":true`) == 3 })
+	testenv.Await(t, "three voters", func() bool { return strings.Count(owner.clusterStatus(), `"voter":true`) == 3 })
 	owner.awaitArchived(time.Now())
 	signal(syscall.SIGSTOP)
 	owner.dialRedis().Call("SET", "k", "1")

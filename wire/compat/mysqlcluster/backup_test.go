@@ -43,6 +43,7 @@ func startRestored(t *testing.T, source string, flags ...string) *Node {
 }
 
 func TestBackupIgnoresGlobalVariables(t *testing.T) {
+	testenv.LongOnly(t)
 	c := Start(t, Options{Loopback: true})
 	leader := c.Leader(0)
 	follower := c.Others(leader)[0]
@@ -102,9 +103,9 @@ func TestArchiveContinuesAfterACancelledMove(t *testing.T) {
 	holder, rows := n.Connect(), 0
 	awaitArchived := func() {
 		t.Helper()
-		now := time.Now().Add(time.Second).Truncate(time.Second).Add(time.Second)
 		testenv.Await(t, "the archive", func() bool {
-			Rest(time.Second / 2)
+			now := time.Now().Add(time.Second) // anew each time, since it may be within a gap
+			Rest(3 * time.Second)
 			return n.cluster.Command(n.Number, n.Binary, "restore", archive, "--only", "tables", "--data", filepath.Join(t.TempDir(), "d"), "--until", now.Format(time.RFC3339)).Run() == nil
 		})
 		restored := startRestored(t, archive, "--until", "end")
