@@ -57,6 +57,7 @@ type hosted struct {
 	abort   func() // aborts a command that is waiting for its client
 
 	dropped    atomic.Bool             // the replica has asked the session to end
+	killed     atomic.Bool             // by KILL CONNECTION, which has bypassed the front; the front must not repeat a command
 	clientLeft atomic.Bool             // according to its front, which is another node
 	running    atomic.Pointer[backend] // the session that the method `interrupt` acts on
 
@@ -226,6 +227,9 @@ func (h *hosted) do(q *request, to receiver) *reply {
 	h.requestsMu.Unlock()
 	r := &h.reply
 	if *r = (reply{outcome: lost}); h.session == nil || h.dropped.Load() {
+		if h.killed.Load() {
+			r.outcome = unknown
+		}
 		return r
 	}
 	h.request, h.to, h.announced = q, to, false
@@ -239,7 +243,7 @@ func (h *hosted) do(q *request, to receiver) *reply {
 	h.request, h.to = nil, nil
 	var hasMoved bool
 	switch r.move, hasMoved = h.route.TakeMove(); {
-	case r.err != nil && errors.Is(r.err, sql.ErrOutcomeUnknown), h.unshared:
+	case r.err != nil && errors.Is(r.err, sql.ErrOutcomeUnknown), h.unshared, h.killed.Load():
 		r.outcome = unknown
 	case r.err != nil && isLost(r.err), h.dropped.Load() && !h.announced: // an interrupted SLEEP() or GET_LOCK() returns no error
 		r.outcome = lost

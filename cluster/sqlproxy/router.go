@@ -160,6 +160,7 @@ func (f *Front) killHosted(k sql.Kill) error {
 		case k.Query:
 			h.interrupt()
 		default:
+			h.killed.Store(true)
 			h.hangUp()
 		}
 	}

@@ -393,7 +393,7 @@ func (f *Front) repeatInterrupts() {
 			continue
 		}
 		// The number is read first, because the next command clears `killed` before it counts its request.
-		if n := a.requests.Load(); s.killed.Load() && s.busy.Load() {
+		if n := a.requests.Load(); (s.killed.Load() || f.stopping.Load()) && s.busy.Load() {
 			f.background(func() { a.interruptRequest(n) })
 		}
 	}

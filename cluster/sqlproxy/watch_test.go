@@ -260,7 +260,7 @@ func testKillFindsAnOrphan(t *testing.T, c *testCluster, _, observer *client) {
 	if e, _ := killer.Kill(sql.Kill{ID: orphan.key.id, AccountUser: "ann"}).(*errno.Error); e == nil || e.Code != errno.KillDeniedError {
 		t.Errorf("another user's KILL: %v", e)
 	}
-	if err := killer.Kill(sql.Kill{ID: orphan.key.id, Super: true}); err != nil || <-result != lost {
+	if err := killer.Kill(sql.Kill{ID: orphan.key.id, Super: true}); err != nil || <-result != unknown {
 		t.Errorf("KILL has not ended the session (%v)", err)
 	}
 }

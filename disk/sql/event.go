@@ -116,16 +116,12 @@ func (s schemaChange) saveEvent(d, renamed *programs.EventDefinition, since time
 		return err
 	}
 	s.markReplicatedEvent(d)
-	if renamed != nil { // in one write, so that a crash neither loses nor doubles the event
-		moved := *renamed
-		moved.Schema, moved.Name = d.Schema, d.Name
-		if err := s.server.StoreEvent(renamed.RenameSQL(d)); err != nil {
-			return err
-		}
+	if renamed == nil {
+		err = s.server.StoreEvent(d.ReplaceSQL())
+	} else if err = s.server.StoreEvent(d.UpdateSQL(renamed)); err == nil {
 		s.server.events.Drop(renamed)
-		s.server.events.Put(&moved, since)
 	}
-	if err := s.server.StoreEvent(d.ReplaceSQL()); err != nil {
+	if err != nil {
 		return err
 	}
 	s.server.events.Put(d, since)

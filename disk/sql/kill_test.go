@@ -25,7 +25,8 @@ func TestKilledWaitChangesNoRow(t *testing.T) {
 		}
 		victim, killer := sessions[0], sessions[1]
 		expectAnswers(t, killer, "CREATE TABLE t (a INT PRIMARY KEY, b INT)", "ok", "INSERT INTO t VALUES (1, 0), (2, 0)", "ok",
-			"CREATE FUNCTION nap() RETURNS INT RETURN SLEEP(9)", "ok", "SELECT GET_LOCK('held', 0)", "ok 1")
+			"CREATE FUNCTION nap() RETURNS INT RETURN SLEEP(9)", "ok", "SELECT GET_LOCK('held', 0)", "ok 1",
+			"CREATE TRIGGER naps BEFORE INSERT ON t FOR EACH ROW IF NEW.b IS NULL THEN SET NEW.b = SLEEP(9); END IF", "ok")
 		for _, c := range [][2]string{
 			{"SELECT SLEEP(9)", "ok 1"},
 			{"SELECT GET_LOCK('held', 9)", "ok NULL"},
@@ -35,6 +36,7 @@ func TestKilledWaitChangesNoRow(t *testing.T) {
 			{"UPDATE t SET b = SLEEP(9) WHERE a = 1", interrupted},
 			{"UPDATE t SET b = GET_LOCK('held', 9)", interrupted},
 			{"UPDATE t SET b = nap() WHERE a = 1", interrupted},
+			{"INSERT INTO t VALUES (3, NULL)", interrupted},
 			{"INSERT INTO t SELECT a + 2, SLEEP(9) FROM t", interrupted},
 		} {
 			go expectAnswers(t, victim, c[0], c[1])

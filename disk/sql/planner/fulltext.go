@@ -175,6 +175,12 @@ func (p *Planner) needsRelevance(e eval.Expression) bool {
 	return limit.Double() > 0 || limit.Double() == 0 && strictly
 }
 
+// admitsIrrelevant is the opposite of needsRelevance, except that both are false for a bound that is not known yet.
+func (p *Planner) admitsIrrelevant(e eval.Expression) bool {
+	x, least, _ := asLowerBound(e)
+	return x != nil && p.isKnown(least) && !p.needsRelevance(e)
+}
+
 // asLowerBound returns the parts of "x > least" or "x >= least", which may be written in either direction. For other
 // conditions it returns nil.
 func asLowerBound(e eval.Expression) (x, least eval.Expression, strictly bool) {
@@ -208,7 +214,7 @@ func (s *Select) orderByRelevance(p *Planner, conditions []conjunct) {
 		return
 	}
 	for _, c := range conditions {
-		if m := searchOf(c.expr); m != nil && (!m.Boolean || m.Stored != nil) && p.needsRelevance(c.expr) {
+		if m := searchOf(c.expr); m != nil && (!m.Boolean || m.Stored != nil) && !p.admitsIrrelevant(c.expr) {
 			s.Order = []SortKey{{Expr: m, Item: -1, Descending: true}}
 			return
 		}

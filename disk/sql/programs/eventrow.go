@@ -46,6 +46,24 @@ func EventFromRow(row []values.Value) *EventDefinition {
 
 // ReplaceSQL returns the statement that stores the event in mysql.event.
 func (d *EventDefinition) ReplaceSQL() string {
+	return "REPLACE INTO mysql.event VALUES (" + strings.Join(d.literals(), ",") + ")"
+}
+
+// UpdateSQL returns the statement that stores the event in the row of another one. That renames an event in one write,
+// so that a crash neither loses nor doubles it.
+func (d *EventDefinition) UpdateSQL(old *EventDefinition) string {
+	assignments := d.literals()
+	for i, column := range eventColumns {
+		assignments[i] = column + "=" + assignments[i]
+	}
+	return "UPDATE mysql.event SET " + strings.Join(assignments, ",") + old.whereClause()
+}
+
+var eventColumns = strings.Fields(`db name body definer execute_at interval_value interval_field created modified last_executed starts ends status
+	on_completion sql_mode comment originator time_zone character_set_client collation_connection db_collation body_utf8`)
+
+// literals returns the values of eventColumns.
+func (d *EventDefinition) literals() []string {
 	client, connection, schemas := d.Collations()
 	completion := "DROP"
 	if d.Preserve {
@@ -61,18 +79,17 @@ func (d *EventDefinition) ReplaceSQL() string {
 		}
 		return quoteString(t.UTC().Format(time.DateTime))
 	}
-	return "REPLACE INTO mysql.event VALUES (" + strings.Join([]string{quoteString(d.Schema), quoteString(d.Name), quoteString(d.Body), quoteString(d.Definer), utc(d.At), every, unit,
+	return []string{quoteString(d.Schema), quoteString(d.Name), quoteString(d.Body), quoteString(d.Definer), utc(d.At), every, unit,
 		quoteString(d.Created.Local().Format(time.DateTime)), quoteString(d.Modified.Local().Format(time.DateTime)), utc(d.LastExecuted), utc(d.Starts), utc(d.Ends),
 		quoteString(d.Status), quoteString(completion), quoteString(storedMode(d.Mode)), quoteString(string(d.Comment)), strconv.Itoa(int(d.Originator)), quoteString(d.Zone),
-		quoteString(client), quoteString(connection), quoteString(schemas), quoteString(d.Body)}, ",") + ")"
-}
-
-// RenameSQL returns the statement that gives the event's row the database and name of another definition.
-func (d *EventDefinition) RenameSQL(to *EventDefinition) string {
-	return "UPDATE mysql.event SET db=" + quoteString(to.Schema) + ", name=" + quoteString(to.Name) + " WHERE db=" + quoteString(d.Schema) + " AND name=" + quoteString(d.Name)
+		quoteString(client), quoteString(connection), quoteString(schemas), quoteString(d.Body)}
 }
 
 // DeleteSQL returns the statement that removes the event from mysql.event.
 func (d *EventDefinition) DeleteSQL() string {
-	return "DELETE FROM mysql.event WHERE db=" + quoteString(d.Schema) + " AND name=" + quoteString(d.Name)
+	return "DELETE FROM mysql.event" + d.whereClause()
+}
+
+func (d *EventDefinition) whereClause() string {
+	return " WHERE db=" + quoteString(d.Schema) + " AND name=" + quoteString(d.Name)
 }

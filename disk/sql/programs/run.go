@@ -71,6 +71,8 @@ func (r *frame) execBody() error {
 		return r.err
 	case !r.returned && r.program.Kind == Function:
 		return errno.New(errno.SpNoreturnend, r.program.Name)
+	case r.program.Kind == Function || r.program.Kind == Trigger:
+		return r.checkKilled() // if KILL has cut a wait short, the calling statement must not use the result
 	}
 	return nil
 }
@@ -333,9 +335,6 @@ func (s *returnStep) exec(r *frame) flow {
 	r.result, r.returned = values.Value{}, true
 	err := r.withStrictMode(func() error {
 		x, t, err := s.value.eval(r)
-		if err == nil {
-			err = r.checkKilled() // KILL may have cut a wait short
-		}
 		if err == nil {
 			r.result, err = r.program.Returns.convert(r.host.Session(), &x, t)
 		}
