@@ -99,15 +99,17 @@ func TestBarrierWithoutOutput(t *testing.T) {
 // retrier is a session that suspends its request three times, each time until the next barrier value.
 type retrier struct {
 	sleeper
-	next  wire.Next
-	tries uint64
+	first, next wire.Next // the results of the first try and of the others
+	tries       uint64
 }
 
 func (s *retrier) Feed(in []byte, out *wire.Out) (int, wire.Next) { return len(in), s.Resume(out) }
 
 func (s *retrier) Resume(out *wire.Out) wire.Next {
 	if s.tries++; s.tries <= 3 {
-		out.Barrier = s.tries
+		if out.Barrier = s.tries; s.tries == 1 {
+			return s.first
+		}
 		return s.next
 	}
 	out.Buf = append(out.Buf, "done\n"...)
@@ -117,15 +119,15 @@ func (s *retrier) Resume(out *wire.Out) wire.Next {
 // TestBarrierResumesParkedSession checks that the session is resumed without a tick, whether its barrier is passed
 // before or after the session returns.
 func TestBarrierResumesParkedSession(t *testing.T) {
-	for _, next := range []wire.Next{wire.Wait, wire.Sleep} {
+	for _, next := range [][2]wire.Next{{wire.Wait, wire.Wait}, {wire.Sleep, wire.Sleep}, {wire.Sleep, wire.Wait}, {wire.Wait, wire.Sleep}} {
 		for passed := range uint64(4) {
 			o := netiotest.Options{Barrier: new(atomic.Uint64)}
-			l := netiotest.New(t, func(wire.Peer) wire.Session { return &retrier{next: next} }, o)
+			l := netiotest.New(t, func(wire.Peer) wire.Session { return &retrier{first: next[0], next: next[1]} }, o)
 			l.Pass(passed)
 			c := l.Dial()
 			c.Send("write\n")
 			l.Pass(3)
-			wantString(t, fmt.Sprintf("result %d, barrier at %d", next, passed), c.Recv(), "done\n")
+			wantString(t, fmt.Sprintf("results %d, barrier at %d", next, passed), c.Recv(), "done\n")
 		}
 	}
 }

@@ -101,7 +101,9 @@ func (l *Core) discard(c *Conn) {
 			l.kill(c, wire.ByPeer)
 			return
 		}
-		c.discarded = min(c.discarded+int32(n), lingerBytesMax+1)
+		if c.flags&lingering != 0 { // until then replies are pending, and closeStallMSMax is the limit
+			c.discarded = min(c.discarded+int32(n), lingerBytesMax+1)
+		}
 		if c.discarded > lingerBytesMax && !l.stopping { // during a stop, only Stop's context limits the discarding
 			l.kill(c, wire.BySession)
 			return

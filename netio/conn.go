@@ -13,7 +13,7 @@ type Conn struct {
 
 	activeMS   int64 // when the last byte arrived
 	deadlineMS int64 // for a closing or sleeping connection
-	discarded  int32 // bytes discarded while closing
+	discarded  int32 // bytes discarded while lingering
 	fd         int32
 	index      int32 // in Core.conns
 	place      int32 // index in Core.sleepers, if the timed flag is set

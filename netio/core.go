@@ -22,7 +22,7 @@ const (
 	idleScanMax     = 4096      // connections checked for idleness per tick: about 20 µs
 	lingerMS        = 2000      // how long to wait for the peer to close after the last byte was sent
 	stopLingerMS    = 200       // like lingerMS during a stop, but restarted by each read; covers a round trip on any network
-	lingerBytesMax  = 16 << 20  // input discarded while a connection closes, except during a stop
+	lingerBytesMax  = 16 << 20  // input discarded while a connection lingers, except during a stop
 	closeStallMSMax = 60_000    // a closing connection is cut if its peer reads nothing for this long
 )
 

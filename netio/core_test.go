@@ -182,6 +182,14 @@ func TestClosingWithBlockedOutputDiscardsInput(t *testing.T) {
 	}
 }
 
+func TestLongPipelineAfterQuitKeepsPendingReplies(t *testing.T) {
+	l, ledger := newToys(t, 0, netiotest.Options{})
+	c := l.Dial()
+	c.SetWindow(10)
+	c.Send("big 1000\nquit\n" + strings.Repeat("x", 20<<20))
+	wantString(t, "replies", c.Recv(), expected("big 1000\nquit\n", ledger))
+}
+
 func TestClosingPeerThatReadsNothingIsCut(t *testing.T) {
 	l, _ := newToys(t, 0, netiotest.Options{})
 	c := l.Dial()

@@ -76,7 +76,10 @@ func (l *Core) resume(c *Conn) bool {
 		case wire.More:
 			l.endSleep(c)
 			c.flags &^= parked | waiting | needsInput
-		case wire.Park, wire.Wait, wire.Sleep:
+		case wire.Wait:
+			c.flags |= waiting
+			l.park(c)
+		case wire.Park, wire.Sleep:
 			l.parkOrSleep(c, next, out)
 		}
 		waited := c.flags&waiting != 0 && (next == wire.Park || next == wire.Sleep)

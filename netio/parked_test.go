@@ -75,6 +75,20 @@ func newSleepers(t testing.TB, o netiotest.Options) *netiotest.Loop {
 	return netiotest.New(t, func(wire.Peer) wire.Session { return &sleeper{} }, o)
 }
 
+func TestWaitFromResumeOutlastsAHalfClose(t *testing.T) {
+	l := newSleepers(t, netiotest.Options{})
+	c := l.Dial()
+	s := c.Session().(*sleeper)
+	s.answers = []wire.Next{wire.Wait, wire.More}
+	c.Request("park\n")
+	l.Advance(100 * time.Millisecond)
+	c.CloseWrite()
+	s.lines = []string{"done"}
+	l.Advance(100 * time.Millisecond)
+	wantString(t, "reply", c.Recv(), "done\n")
+	wantInt(t, "closed sessions", s.closes, 1)
+}
+
 func TestParkedIsResumedOnTicks(t *testing.T) {
 	l := newSleepers(t, netiotest.Options{})
 	c := l.Dial()

@@ -76,7 +76,7 @@ type Parked interface {
 	// output has drained. A session that returns Wait or Sleep with an Out.Barrier is resumed once that is passed, or at
 	// once if it already is. Resume is never called while output is pending or Out.Barrier has not been passed. Calls may be
 	// spurious, and netio.Server.Nudge causes a call even if the session is not parked. The result means:
-	//   - Park, Sleep: stay parked.
+	//   - Park, Wait, Sleep: stay parked, in that manner.
 	//   - Full: resume again when the output has drained.
 	//   - Yield: resume again after the loop's other connections.
 	//   - More: stop being parked, and feed the unconsumed input.

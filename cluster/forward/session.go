@@ -335,7 +335,7 @@ func (s *session) wait(out *wire.Out) wire.Next {
 func (s *session) Resume(out *wire.Out) wire.Next {
 	if s.waits {
 		if s.turn.batch.Pending() {
-			return wire.Wait
+			return s.wait(out)
 		}
 		if next := s.finishTurn(out); s.waits || next == wire.More || next == wire.Close || next == wire.Cut {
 			return next
