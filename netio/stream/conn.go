@@ -23,7 +23,7 @@ type Conn struct {
 	accepted time.Time
 
 	tls     *tls.Conn
-	plain   []byte // input from TLS, from direct reads, or that arrived in parts; plain[plainAt:] is unread
+	plain   []byte // input from TLS or from direct reads; plain[plainAt:] is unread
 	plainAt int
 
 	direct      bool // the socket is read by the session's goroutine (direct.go)
@@ -43,7 +43,8 @@ type Conn struct {
 
 	idleSince atomic.Int64 // see monotonicNS; 0 while a request runs
 	idleMax   atomic.Int64
-	yielded   time.Time // when the goroutine last yielded to the scheduler
+	ageMax    atomic.Int64 // see LoginTimeout
+	yielded   time.Time    // when the goroutine last yielded to the scheduler
 
 	Received, Sent uint64 // protocol bytes; only the session's goroutine may use them
 }
@@ -80,7 +81,8 @@ func (c *Conn) HasPeerLeft() bool {
 	return n == 0 && err == nil || err == unix.ECONNRESET || err == unix.ETIMEDOUT
 }
 
-// ReadTimeout sets how long Next may wait without receiving anything; 0 means no limit.
+// ReadTimeout sets how long Next may wait without receiving anything; 0 means no limit. A client that stops in the
+// middle of the requested bytes times out after at most twice that time.
 func (c *Conn) ReadTimeout(d time.Duration) {
 	c.readTimeout = d
 	c.raw.SetReadTimeout(d)
@@ -111,6 +113,9 @@ func (c *Conn) linger() bool {
 }
 
 func (c *Conn) await(now time.Time) bool {
+	if c.held && c.raw.Reader().Len() > 0 { // an upload may consist of many requests
+		return true
+	}
 	c.unthrottle()
 	if c.direct || c.goDirect() {
 		return c.awaitDirect(now)
@@ -128,12 +133,19 @@ func (c *Conn) WriteTimeout(d time.Duration) { c.raw.SetWriteTimeout(d) }
 // IdleTimeout sets how long the connection may stay without a request; 0 means no limit. It is checked once per second.
 func (c *Conn) IdleTimeout(d time.Duration) { c.idleMax.Store(int64(d)) }
 
+// LoginTimeout closes the connection d after it was accepted, whatever it is doing then; 0 removes the limit. It is
+// checked once per second.
+func (c *Conn) LoginTimeout(d time.Duration) { c.ageMax.Store(int64(d)) }
+
 var processStart = time.Now()
 
 // monotonicNS converts a time to a number that a step of the system clock does not affect. It is never 0.
 func monotonicNS(t time.Time) int64 { return int64(t.Sub(processStart)) + 1 }
 
 func (c *Conn) overdue(now time.Time) bool {
+	if most := time.Duration(c.ageMax.Load()); most > 0 && now.Sub(c.accepted) >= most {
+		return true
+	}
 	since, most := c.idleSince.Load(), c.idleMax.Load()
 	if since == 0 {
 		return c.raw.Reader().Len() > pendingMax
@@ -144,8 +156,8 @@ func (c *Conn) overdue(now time.Time) bool {
 // Next waits for n bytes and returns them.
 func (c *Conn) Next(n int) ([]byte, error) {
 	c.Received += uint64(n)
-	if c.tls == nil && !c.direct && len(c.plain) == c.plainAt && c.raw.Reader().Len() >= n {
-		return c.raw.Reader().Next(n)
+	if c.tls == nil && !c.direct && len(c.plain) == c.plainAt {
+		return c.nextPolled(n)
 	}
 	for len(c.plain)-c.plainAt < n {
 		if err := c.open(n); err != nil {
@@ -155,6 +167,21 @@ func (c *Conn) Next(n int) ([]byte, error) {
 	p := c.plain[c.plainAt : c.plainAt+n : c.plainAt+n]
 	c.plainAt += n
 	return p, nil
+}
+
+// nextPolled waits until netpoll has buffered n bytes. netpoll's timeout limits the whole wait, so the wait is repeated
+// as long as input arrives.
+func (c *Conn) nextPolled(n int) ([]byte, error) {
+	for r := c.raw.Reader(); ; {
+		buffered := r.Len()
+		if buffered < n {
+			c.unthrottle()
+		}
+		p, err := r.Next(n)
+		if err == nil || !errors.Is(err, netpoll.ErrReadTimeout) || r.Len() == buffered {
+			return p, err
+		}
+	}
 }
 
 // recordMax is the largest plaintext of a TLS record. Reading into a buffer of this size leaves no plaintext inside
@@ -177,8 +204,8 @@ func (c *Conn) open(n int) error {
 	return err
 }
 
-// fill waits for any input, and reads it into p. It takes no more than the missing bytes from netpoll, because the
-// following ones may begin a TLS handshake.
+// fill waits for any input, and reads it into p. It takes no more than the missing bytes from netpoll, so that the
+// following ones need not be copied.
 func (c *Conn) fill(p []byte, missing int) (int, error) {
 	if c.tls != nil {
 		return c.tls.Read(p)

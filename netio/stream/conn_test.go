@@ -102,6 +102,9 @@ func TestProgressRestartsTheTimeouts(t *testing.T) {
 	if got, err := c.Next(len(packet)); err != nil || !bytes.Equal(got, packet) {
 		t.Errorf("received %d bytes: %v", len(got), err)
 	}
+	if c.plain != nil {
+		t.Error("the packet was copied out of netpoll's buffer")
+	}
 	if left := string(link.in.buffered); left != "next" {
 		t.Errorf("%d bytes are left for StartTLS, want 4", len(left))
 	}

@@ -76,8 +76,10 @@ func (c *Conn) endDirect() {
 	}
 }
 
-// Duplex must be called before one goroutine reads while another sends. Direct mode is for a single goroutine.
+// Duplex must be called before one goroutine reads while another sends. Direct mode and Throttle are for a single
+// goroutine.
 func (c *Conn) Duplex() {
+	c.unthrottle()
 	if c.direct {
 		c.endDirect()
 		c.attach()

@@ -24,7 +24,7 @@ type listener struct {
 
 	operator *netpoll.FDOperator // polls the socket; nil if it cannot be found (poller.go)
 	detached *int32
-	warned   atomic.Bool // a lack of resources has been reported, and no connection was accepted since
+	warnAt   atomic.Int64 // when a lack of resources may be reported again; see monotonicNS
 
 	closing sync.RWMutex // keeps Accept from using the descriptor's number after Close
 	closed  bool
@@ -64,7 +64,6 @@ func (l *listener) Accept() (net.Conn, error) {
 	c, err := l.Listener.Accept()
 	if accepted, ok := c.(netpoll.Conn); ok {
 		syscall.CloseOnExec(accepted.Fd())
-		l.warned.Store(false)
 	}
 	if l.operator != nil && (err == syscall.EMFILE || err == syscall.ENFILE || err == syscall.ENOBUFS || err == syscall.ENOMEM) {
 		l.pause(err)
@@ -76,10 +75,20 @@ func (l *listener) Accept() (net.Conn, error) {
 // acceptPause is how long connections stay in the kernel's queue after an accept has failed for lack of resources.
 const acceptPause = 100 * time.Millisecond
 
+// warnInterval is the least time between two warnings of a listener. At the descriptor limit, every client that leaves
+// ends one shortage, and the next client begins another.
+const warnInterval = time.Minute
+
+// mayWarn reports whether a warning is due, and if so starts the next interval.
+func (l *listener) mayWarn(now time.Time) bool {
+	at := l.warnAt.Load()
+	return monotonicNS(now) >= at && l.warnAt.CompareAndSwap(at, monotonicNS(now.Add(warnInterval)))
+}
+
 // pause stops polling the socket for acceptPause, since its event is level-triggered. netpoll's own handling of the
 // error can detach a listener only once, and spins from the second time on.
 func (l *listener) pause(cause error) {
-	if f := warn.Load(); f != nil && !l.warned.Swap(true) {
+	if f := warn.Load(); f != nil && l.mayWarn(time.Now()) {
 		(*f)("accept failed; retrying every " + acceptPause.String() + ": " + cause.Error())
 	}
 	if l.operator.Control(netpoll.PollDetach) == nil {

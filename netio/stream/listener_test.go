@@ -29,7 +29,8 @@ func (l *exhaustedListener) Accept() (net.Conn, error) {
 	return l.Listener.Accept()
 }
 
-// TestAcceptPausesWithoutDescriptors checks that each shortage, not only the first, is reported once and waited out.
+// TestAcceptPausesWithoutDescriptors checks that each shortage, not only the first, is waited out, and that
+// shortages in quick succession are reported once.
 func TestAcceptPausesWithoutDescriptors(t *testing.T) {
 	var warnings atomic.Int32
 	OnWarning(func(string) { warnings.Add(1) })
@@ -61,8 +62,18 @@ func TestAcceptPausesWithoutDescriptors(t *testing.T) {
 		}
 		expect(t, c, "hello")
 		c.Close()
-		if took, n := time.Since(began), warnings.Swap(0); took < failures*acceptPause || n != 1 {
+		if took, n := time.Since(began), warnings.Load(); took < failures*acceptPause || n != 1 {
 			t.Errorf("shortage %d: %d warnings, and the retries took %v", shortage, n, took)
+		}
+	}
+}
+
+func TestWarningIsRepeatedAfterItsInterval(t *testing.T) {
+	var l listener
+	now := time.Now()
+	for i, want := range []bool{true, false, true, false} {
+		if got := l.mayWarn(now.Add(time.Duration(i) * warnInterval / 2)); got != want {
+			t.Errorf("after %d half intervals: %v", i, got)
 		}
 	}
 }

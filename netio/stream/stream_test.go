@@ -149,6 +149,7 @@ func testThrottle(t *testing.T, config *tls.Config) {
 		}
 		return c.Send(make([]byte, piece)) // more than the socket takes, so the poller is needed
 	})
+	c.SetDeadline(time.Now().Add(time.Minute))
 	if config != nil {
 		c = tls.Client(c, &tls.Config{InsecureSkipVerify: true})
 	}
@@ -168,6 +169,25 @@ func testThrottle(t *testing.T, config *tls.Config) {
 	close(release)
 	if _, err := io.CopyN(io.Discard, c, piece); err != nil {
 		t.Fatal(err)
+	}
+}
+
+// TestThrottleOutlastsItsRequest checks that reading stays paused while further requests are buffered, and that a paused
+// connection can be closed.
+func TestThrottleOutlastsItsRequest(t *testing.T) {
+	held := make(chan bool, 3)
+	c, s := dial(t, func(c *Conn) error {
+		_, err := c.Next(5)
+		held <- c.held
+		if c.Throttle(); len(held) == cap(held) {
+			c.Close()
+		}
+		return err
+	})
+	io.WriteString(c, "firstseconthird")
+	<-s.closed
+	if first, second, third := <-held, <-held, <-held; first || !second || !third {
+		t.Errorf("reading was paused: %v, %v, %v", first, second, third)
 	}
 }
 

@@ -8,8 +8,8 @@ import (
 // processed would exhaust memory, so its socket is polled only while the session waits for input, and TCP flow control
 // slows the client down.
 
-// Throttle pauses reading until the session has used up the buffered input, sends, or ends its request. A session calls
-// it before it processes each part of an upload, which may take any time.
+// Throttle pauses reading until the session has used up the buffered input, or sends. A session calls it before it
+// processes each part of an upload, which may take any time.
 func (c *Conn) Throttle() {
 	if c.held || c.direct {
 		return

@@ -54,7 +54,7 @@ func (c *conn) Opened() error {
 		return err
 	}
 	c.greeting = greeting
-	c.stream.IdleTimeout(greeting.Timeout)
+	c.stream.LoginTimeout(greeting.Timeout)
 	c.stream.ReadTimeout(greeting.Timeout)
 	c.greet()
 	return c.finish()

@@ -29,6 +29,7 @@ type engine struct {
 	settings  Settings
 	run       func(s *session, text string, out results.Output) error
 	patience  time.Duration // the timeout for logins
+	traffic   func()        // called after each command, if not nil
 
 	overwritten atomic.Bool // the text of a query has changed while it ran
 
@@ -105,11 +106,16 @@ func (s *session) Fields(_, _ string, out results.Output) error {
 	return out.End(&results.Status{Flags: results.StatusAutocommit})
 }
 
-func (s *session) Schema() string      { return s.schema }
-func (s *session) Statistics() string  { return "Uptime: 1" }
-func (s *session) Shutdown() error     { return errno.New(errno.SpecificAccessDeniedError, "SHUTDOWN") }
-func (s *session) Settings() Settings  { return s.engine.settings }
-func (s *session) Traffic(_, _ uint64) {}
+func (s *session) Schema() string     { return s.schema }
+func (s *session) Statistics() string { return "Uptime: 1" }
+func (s *session) Shutdown() error    { return errno.New(errno.SpecificAccessDeniedError, "SHUTDOWN") }
+func (s *session) Settings() Settings { return s.engine.settings }
+
+func (s *session) Traffic(_, _ uint64) {
+	if s.engine.traffic != nil {
+		s.engine.traffic()
+	}
+}
 
 func (s *session) SetRowCount(int64) {}
 func (s *session) Interrupt()        {}

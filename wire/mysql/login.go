@@ -108,6 +108,7 @@ func (c *conn) login() error {
 	}
 	login, err := c.authenticate(who)
 	if err == nil {
+		c.stream.LoginTimeout(0) // the client has done its part, and init_connect may take any time
 		err = c.connect(who, login)
 	}
 	if err == nil && c.server.LoggedIn != nil {

@@ -1,10 +1,14 @@
 package mysql
 
 import (
+	"bytes"
 	"context"
 	"database/sql/driver"
+	"encoding/binary"
 	"errors"
 	"io"
+	"net"
+	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -232,13 +236,18 @@ func TestFiles(t *testing.T) {
 	}
 }
 
-// An endingFile reports when the client has read all of it.
+// An endingFile holds back all but its first piece until the load has begun, and reports when the client has read all of it.
 type endingFile struct {
-	left  int
-	ended chan struct{}
+	left         int
+	isOpen       bool
+	begun, ended chan struct{}
 }
 
 func (f *endingFile) Read(p []byte) (int, error) {
+	if f.isOpen {
+		<-f.begun
+	}
+	f.isOpen = true
 	if f.left -= len(p); f.left < 0 {
 		close(f.ended)
 		return 0, io.EOF
@@ -248,9 +257,10 @@ func (f *endingFile) Read(p []byte) (int, error) {
 
 // TestFileIsNotBufferedWhileTheLoadWaits makes the first piece wait, as it would for a row lock.
 func TestFileIsNotBufferedWhileTheLoadWaits(t *testing.T) {
-	e, file := newEngine(), &endingFile{32 << 20, make(chan struct{})}
+	e, file := newEngine(), &endingFile{left: 32 << 20, begun: make(chan struct{}), ended: make(chan struct{})}
 	e.run = func(_ *session, _ string, out results.Output) error {
 		wait := sync.OnceFunc(func() {
+			close(file.begun)
 			select {
 			case <-file.ended:
 				t.Error("the server has accepted the whole file")
@@ -359,6 +369,7 @@ func TestCommitRelease(t *testing.T) {
 // TestIdleAfterLogin checks that the login timeout stops applying after the login, even if the client has not sent its
 // first command yet.
 func TestIdleAfterLogin(t *testing.T) {
+	t.Parallel()
 	e := newEngine()
 	e.patience = time.Second
 	c, err := connect(t, serve(t, e), "root", "", "")
@@ -368,6 +379,59 @@ func TestIdleAfterLogin(t *testing.T) {
 	<-time.After(2500 * time.Millisecond) // the server checks idle connections once a second
 	if err := c.(driver.Pinger).Ping(t.Context()); err != nil {
 		t.Error(err)
+	}
+}
+
+// TestSlowLoginTimesOut sends a login packet byte by byte, so that no single read times out.
+func TestSlowLoginTimesOut(t *testing.T) {
+	t.Parallel()
+	e := newEngine()
+	e.patience = 500 * time.Millisecond
+	c, err := net.Dial("unix", serve(t, e))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	_, err = c.Write([]byte{0, 0, 1, 1}) // announces 64 KB
+	for began := time.Now(); err == nil; _, err = c.Write([]byte{0}) {
+		if time.Since(began) > 20*time.Second {
+			t.Fatal("the connection is still open")
+		}
+		<-time.After(20 * time.Millisecond) // well within the read timeout
+	}
+}
+
+// TestLongDataIsNotBufferedWhileTheSessionIsBusy delays the session after the first COM_STMT_SEND_LONG_DATA.
+func TestLongDataIsNotBufferedWhileTheSessionIsBusy(t *testing.T) {
+	e := newEngine()
+	busy, resume := make(chan struct{}), make(chan struct{})
+	defer close(resume)
+	e.traffic = sync.OnceFunc(func() {
+		close(busy)
+		<-resume
+	})
+	c, err := net.Dial("unix", serve(t, e))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	frame := func(sequence byte, p []byte) []byte {
+		return append([]byte{byte(len(p)), byte(len(p) >> 8), 0, sequence}, p...)
+	}
+	login := binary.LittleEndian.AppendUint32(nil, uint32(capProtocol41))
+	login = append(append(login, make([]byte, 28)...), "root\x00\x00"...)
+	piece := frame(0, append([]byte{0x18}, make([]byte, 60_000)...))
+	c.Read(make([]byte, 1))
+	<-time.After(20 * time.Millisecond) // a prompt reply to the greeting would start the direct mode of stream.Conn
+	c.Write(slices.Concat(frame(1, login), piece))
+	select {
+	case <-busy:
+	case <-time.After(time.Minute):
+		t.Fatal("the command has not run")
+	}
+	c.SetWriteDeadline(time.Now().Add(300 * time.Millisecond))
+	if _, err := c.Write(bytes.Repeat(piece, 100)); !errors.Is(err, os.ErrDeadlineExceeded) {
+		t.Errorf("the upload was not held back: %v", err)
 	}
 }
 

@@ -53,6 +53,7 @@ func (c *conn) read(most int) ([]byte, error) {
 		if n < packetMax && long == nil {
 			return body, nil
 		}
+		c.stream.Throttle()
 		long = append(long, body...)
 		c.in.release()
 		if n < packetMax {

@@ -288,6 +288,7 @@ func readTime(p []byte) (values.Value, bool) {
 
 // longData appends data to a parameter. The command has no reply, so an error is reported later.
 func (c *conn) longData(p []byte) error {
+	c.stream.Throttle()
 	s, p, err := c.find(p, "mysqld_stmt_send_long_data")
 	if err != nil {
 		return nil
