@@ -49,6 +49,17 @@ func TestDropDamagedTables(t *testing.T) {
 	}
 }
 
+func TestFailedUseKeepsTheDatabase(t *testing.T) {
+	root := t.TempDir()
+	g := openHouse(t, root).guest("test")
+	g.run("CREATE DATABASE other", "")
+	mustSucceed(t, os.WriteFile(filepath.Join(root, "other", "db.opt"), []byte("damaged"), 0o600))
+	if g.Use("other") == nil {
+		t.Error("USE succeeded")
+	}
+	g.run("SELECT DATABASE()", "test")
+}
+
 // storageKinds holds the table options for each kind of row storage.
 var storageKinds = map[string]string{"inno": "", "isam": "ENGINE=MyISAM", "arch": "ENGINE=ARCHIVE", "text": "ENGINE=CSV", "merged": "ENGINE=MERGE UNION=(member)",
 	"parts": "PARTITION BY HASH (a) PARTITIONS 2", "isamparts": "ENGINE=MyISAM PARTITION BY HASH (a) PARTITIONS 2", "archparts": "ENGINE=ARCHIVE PARTITION BY HASH (a) PARTITIONS 2"}

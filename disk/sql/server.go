@@ -286,11 +286,14 @@ func (s *Session) Use(schema string) error {
 	if !exists {
 		return errno.New(errno.BadDbError, schema)
 	}
+	id, err := s.server.schemaCollation(schema, s.serverCollation())
+	if err != nil {
+		return err
+	}
 	s.schema = schema
 	s.counters.Add(variables.ComChangeDb, 1)
-	id, err := s.server.schemaCollation(schema, s.serverCollation())
 	s.variables.SetSchemaCollation(id)
-	return err
+	return nil
 }
 
 func (s *Server) hasSchema(name string) (bool, error) {
