@@ -84,8 +84,11 @@ func (e *Engine) openLogs(dir string) error {
 
 func (e *Engine) storeLogEntry(insert string) error {
 	err := e.RunInternal("SET lock_wait_timeout=1; " + insert)
-	if refused, ok := errors.AsType[*errno.Error](err); ok && refused.Code == errno.LockWaitTimeout {
-		return querylog.ErrLocked
+	if refused, ok := errors.AsType[*errno.Error](err); ok {
+		switch refused.Code {
+		case errno.LockWaitTimeout, errno.LockDeadlock, errno.QueryInterrupted: // a shutdown interrupts all statements
+			return querylog.ErrLocked
+		}
 	}
 	return err
 }

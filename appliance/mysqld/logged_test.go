@@ -36,6 +36,22 @@ func TestLogTablesOutlastAReadLock(t *testing.T) {
 	})
 }
 
+func TestLogTablesOutlastAShutdown(t *testing.T) {
+	args := []string{"--no-defaults", "--datadir=" + newDirectory(t), "--general-log", "--log-output=TABLE"}
+	s := startWith(t, args...)
+	s.ask("root#reader", "DO 0")
+	s.ask("root", "FLUSH TABLES WITH READ LOCK")
+	s.ask("root", "DO 'first'")
+	testenv.Await(t, "the waiting INSERT", func() bool {
+		return strings.Contains(s.ask("root#reader", "SHOW PROCESSLIST"), "INSERT INTO mysql.general_log")
+	})
+	if err := s.server.Close(); err != nil { // with the lock's holder still connected
+		t.Fatal(err)
+	}
+	s.server = nil
+	startWith(t, args...).expect("root", "SELECT COUNT(*) FROM mysql.general_log WHERE argument = 'DO ''first'''", "1")
+}
+
 func TestRefusedLoginsAreLogged(t *testing.T) {
 	s := start(t, "--general-log", "--log-output=TABLE")
 	s.expect("nobody", "DO 1", "E1045")

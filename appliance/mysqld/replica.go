@@ -94,13 +94,13 @@ func (s *Service) AssembleReplica(shard int, dir *datadir.Dir, logDir string) (e
 	s.shareOpenFiles()
 	return m.engine, func() {
 		s.mu.Lock()
-		defer s.mu.Unlock()
 		if s.replicas[shard] == m {
 			delete(s.replicas, shard)
 			s.chooseAccounts()
 		}
 		m.closed.Store(true)
-		m.engine.logs.Close()
+		s.mu.Unlock()
+		m.engine.logs.Close() // it may take seconds to store the waiting entries
 	}, nil
 }
 

@@ -13,5 +13,6 @@
 //
 //  1. While both logs are off, the cost per command is reading one integer.
 //  2. A failure to write a log never keeps a statement from running.
-//  3. While the log tables are locked, entries wait in memory, in order. Clients wait only for the first attempt.
+//  3. While the log tables are locked, entries wait in memory, in order. Clients wait for the attempt that first meets
+//     the lock. After the lock has ended, they wait only if the queue is full.
 package querylog

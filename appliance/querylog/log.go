@@ -35,9 +35,10 @@ type Log struct {
 	Head string
 	// Open opens a file for appending.
 	Open func(name string) (io.WriteCloser, error)
-	// Store runs an INSERT into a log's table. It returns ErrLocked if it has waited in vain for a lock.
+	// Store runs an INSERT into a log's table. It returns ErrLocked if its wait for a lock timed out or was interrupted.
 	Store func(statement string) error
-	// Failed is called for the first, tenth, hundredth and so on of the entries lost since the settings changed.
+	// Failed is called for the first, tenth, hundredth and so on of the entries lost since the settings changed, and
+	// with their total at the next change and at Close.
 	Failed func(err error)
 
 	on       atomic.Uint32 // a bit for each enabled log
@@ -66,7 +67,9 @@ func (l *Log) Use(s Settings) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.settings = s
-	l.lost.Store(0)
+	if n := l.lost.Swap(0); n > 1 {
+		l.Failed(fmt.Errorf("entries lost in total: %d", n))
+	}
 	on := uint32(0)
 	if s.General && (s.Files || s.Tables) {
 		on |= 1 << general
@@ -89,8 +92,8 @@ func (l *Log) close(log int, used bool, name string) {
 
 // Close closes both logs.
 func (l *Log) Close() {
-	l.Use(Settings{})
 	l.closeTables()
+	l.Use(Settings{})
 }
 
 // General reports whether the general log is on. Slow does the same for the slow log.

@@ -5,8 +5,11 @@ import (
 	"errors"
 	"io"
 	"regexp"
+	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/pandabeardb/panda/disk/sql/values"
@@ -75,25 +78,89 @@ func TestParametersAreFilledIn(t *testing.T) {
 	}
 }
 
+// scriptedTables is a log whose INSERTs each wait for the test to send their result.
+type scriptedTables struct {
+	Log
+	results          chan error
+	stored, failures []string // of an entry, its last byte in hexadecimal
+}
+
+// lockedTables returns a log whose entry "1" has met a lock. It must be called in a synctest bubble.
+func lockedTables() *scriptedTables {
+	l := &scriptedTables{results: make(chan error)}
+	l.Failed = func(err error) { l.failures = append(l.failures, err.Error()) }
+	l.Store = func(s string) error {
+		err := <-l.results
+		if err == nil {
+			l.stored = append(l.stored, s[len(s)-4:len(s)-2])
+		}
+		return err
+	}
+	l.Use(Settings{General: true, Tables: true})
+	go l.query("1")
+	l.answer(ErrLocked)
+	return l
+}
+
+func (l *scriptedTables) query(text string) { l.Command(&Client{}, "Query", text, "utf8") }
+
+func (l *scriptedTables) answer(results ...error) {
+	for _, err := range results {
+		synctest.Wait()
+		l.results <- err
+	}
+	synctest.Wait()
+}
+
+func (l *scriptedTables) want(t *testing.T, stored string, failures ...string) {
+	t.Helper()
+	if strings.Join(l.stored, " ") != stored || !slices.Equal(l.failures, failures) {
+		t.Errorf("stored %q, failures %q", l.stored, l.failures)
+	}
+}
+
+const firstLoss = "the log tables are locked (entries lost so far: 1)"
+
 // TestLockedTables checks that entries wait for a lock in order, up to a limit, and that clients do not.
 func TestLockedTables(t *testing.T) {
-	var stored, failures []string
-	attempts, unlocked := 0, make(chan struct{})
-	l := &Log{Failed: func(err error) { failures = append(failures, err.Error()) }, Store: func(s string) error {
-		if attempts++; attempts < 3 {
-			return ErrLocked
+	synctest.Test(t, func(t *testing.T) {
+		l := lockedTables()
+		l.query("2")
+		l.query(strings.Repeat("x", waitingBytesMax/2))
+		l.query("3")
+		l.answer(ErrLocked, nil, nil, nil)
+		l.want(t, "31 32 33", firstLoss)
+	})
+}
+
+// TestBacklog checks that after a lock, a client waits only while the queue is full, and loses no entry.
+func TestBacklog(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := lockedTables()
+		l.query("2")
+		l.answer(nil)
+		l.query(strings.Repeat("3", waitingBytesMax/2))
+		var queued atomic.Bool
+		go func() { l.query("4"); queued.Store(true) }()
+		if l.answer(nil); queued.Load() {
+			t.Error("the queue grew beyond its limit")
 		}
-		<-unlocked
-		stored = append(stored, s[len(s)-4:len(s)-2])
-		return nil
-	}}
-	l.Use(Settings{General: true, Tables: true})
-	for _, text := range []string{"1", "2", strings.Repeat("x", waitingBytesMax/2), "3"} {
-		l.Command(&Client{}, "Query", text, "utf8")
-	}
-	close(unlocked)
-	l.Close()
-	if strings.Join(stored, " ") != "31 32 33" || len(failures) != 1 || !strings.HasSuffix(failures[0], "so far: 1)") {
-		t.Errorf("stored %q, failures %q", stored, failures)
-	}
+		l.answer(nil, nil)
+		l.want(t, "31 32 33 34")
+	})
+}
+
+// TestCloseUnderALock checks that the last attempt begins after Close, and that none follows it.
+func TestCloseUnderALock(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := lockedTables()
+		l.query("2")
+		l.query("3")
+		go l.Close()
+		l.answer(ErrLocked, nil, ErrLocked)
+		l.want(t, "31", firstLoss, "entries lost in total: 2")
+		l.failures = nil
+		l.store("an entry of a client that saw the log open")
+		l.want(t, "31", "the log is closed (entries lost so far: 1)")
+	})
 }
