@@ -15,10 +15,12 @@ import (
 const (
 	accessDenied      = 1045
 	noDatabase        = 1046
+	unknownDatabase   = 1049
 	parseError        = 1064
 	hostNotAllowed    = 1130
 	tableAccessDenied = 1142
 	wrongValue        = 1231
+	notSupported      = 1235
 	passwordExpired   = 1862
 	accountLocked     = 3118
 )

@@ -86,7 +86,8 @@ func TestAPI(t *testing.T) {
 	d.SQL(t, "GRANT SELECT ON shop.products TO clerk@localhost IDENTIFIED BY 'pass-secret', clerk@'127.0.0.1' IDENTIFIED BY 'pass-secret';"+
 		"GRANT PROCESS ON *.* TO watcher@localhost, watcher@'127.0.0.1'")
 	for name, test := range map[string]func(*testing.T, *demotest.Demo){
-		"pages": testPages, "guards": testGuards, "redis": testRedis, "sql": testSQL, "use": testUse, "cancel": testCancel, "old logins": testOldLogins,
+		"pages": testPages, "guards": testGuards, "redis": testRedis, "sql": testSQL, "use": testUse, "cancel": testCancel,
+		"changed accounts": testChangedAccounts, "loss after use": testLossAfterUse,
 		"statements": testStatements, "locks": testLocks,
 		"plans": testPlansRunNoFunctions, "deadlocks": testDeadlocks, "backups": testBackups,
 		"tree": testTree, "edits": testEdits, "stale edits": testStaleEdits, "edit permissions": testEditPermissions,

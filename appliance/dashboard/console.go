@@ -52,6 +52,9 @@ type SQLServer interface {
 	// Exclude marks a connection as the console's own: Statements does not count its statements, and EXPLAIN evaluates
 	// nothing on it. The mark takes effect only if the connection runs a statement before `done` is called.
 	Exclude(connection uint64) (done func())
+	// WatchAccounts returns a function that reports whether an account, given as user@host, has since been dropped or
+	// locked, or has other credentials or global privileges.
+	WatchAccounts() (changed func(account string) bool)
 	LockWaits() (rows, tables []disk.LockWait)
 	Deadlocks() []*disk.Deadlock
 }
@@ -165,6 +168,11 @@ func handleRequest[C, Request any](c *Console, name string, run func(*http.Reque
 		client, ok := c.sessions.find(r.Header.Get(sessionHeader)).(C)
 		if !ok {
 			writeJSON(w, failure{Error: "The session has ended. Log in again."})
+			return
+		}
+		if sql, ok := any(client).(*sqlClient); ok && sql.isRevoked() {
+			c.endSession(r)
+			writeJSON(w, failure{Error: "The account has changed, so the session has ended. Log in again."})
 			return
 		}
 		if !readJSON(w, r, &request) {

@@ -24,9 +24,9 @@
 //
 //  1. Without a session, the API reveals no more than /status, except that the operator can list the backups.
 //  2. A session's token travels in a header, never in a cookie, so no other page can use it.
-//  3. Fingerprints, lock waits and deadlocks need the PROCESS privilege, which each request checks on a connection that
-//     logs in again every minute, unless the server is full. If the server refuses the account, the session ends. If the node
-//     requires logins, the console shows them and the names of hot keys only after a login, or to the operator (gate.go).
+//  3. Fingerprints, lock waits and deadlocks need the PROCESS privilege, which each request checks. A session
+//     ends at the first request after its MySQL account has changed (SQLServer.WatchAccounts). If the node requires
+//     logins, the console shows them and the names of hot keys only after a login, or to the operator (gate.go).
 //  4. The pages build their content from text nodes. The content security policy forbids inline
 //     code, other origins, and the assignment of markup.
 //  5. An edit replaces or removes a value only if it still equals, byte for byte, what the page has loaded. So a value

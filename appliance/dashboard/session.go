@@ -144,22 +144,14 @@ func (l *link) open(ctx context.Context) (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := l.adopt(conn); err != nil {
-		return nil, err
-	}
-	return conn, nil
-}
-
-// adopt makes conn the link's connection, or closes it if the link is closed.
-func (l *link) adopt(conn net.Conn) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.closed {
 		conn.Close()
-		return net.ErrClosed
+		return nil, net.ErrClosed
 	}
 	l.conn = conn
-	return nil
+	return conn, nil
 }
 
 func (l *link) close() {

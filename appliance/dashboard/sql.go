@@ -19,7 +19,6 @@ import (
 const (
 	statementTimeout = time.Minute
 	killTimeout      = 10 * time.Second // how long to wait after KILL QUERY before closing the connection
-	loginAgeMax      = time.Minute      // how long the pages may use the global privileges of a login
 	rowsMax          = 1000
 	cellMax          = 4 << 10 // bytes of a value that are shown
 	resultsMax       = 100
@@ -31,7 +30,10 @@ const (
 
 // An sqlClient holds a session's connections to the MySQL server. The SQL input box has a separate connection, so that
 // its transaction, variables and long statements do not disturb the other pages.
-type sqlClient struct{ pages, box sqlLink }
+type sqlClient struct {
+	pages, box sqlLink
+	account    string // CURRENT_USER()
+}
 
 type sqlLink struct {
 	who credentials
@@ -42,7 +44,8 @@ type sqlLink struct {
 	schema string   // the SQL box's current database, if known; it is selected again after a reconnect
 	socket net.Conn
 	open   *mysql.Conn // nil: not logged in
-	since  time.Time   // the last attempt to log in
+
+	changed func(account string) bool // since before the first login; see SQLServer.WatchAccounts
 
 	killing sync.Mutex // held while a KILL is sent, so that it cannot hit the next statement
 	running uint32     // the connection's ID while it runs a statement, or 0
@@ -65,8 +68,13 @@ func (c *sqlClient) connect(ctx context.Context) (account string, err error) {
 	if err != nil || len(rows.Rows) == 0 || rows.Rows[0][0] == nil {
 		return c.pages.who.User, err
 	}
-	return *rows.Rows[0][0], nil
+	c.account = *rows.Rows[0][0]
+	return c.account, nil
 }
+
+// isRevoked reports whether the account has changed. MySQL's connections would outlast DROP USER, and keep their global
+// privileges after REVOKE.
+func (c *sqlClient) isRevoked() bool { return c.pages.changed(c.account) }
 
 func (c *sqlClient) close() {
 	c.pages.close()
@@ -74,14 +82,17 @@ func (c *sqlClient) close() {
 }
 
 func (l *sqlLink) login(ctx context.Context) (err error) {
-	l.since = time.Now()
 	if l.socket, err = l.link.open(ctx); err != nil {
 		return err
+	}
+	if l.changed == nil {
+		l.changed = l.server().WatchAccounts()
 	}
 	conn, err := mysql.Login(l.socket, l.who.User, l.who.Password, "", utf8mb4, loginTimeout)
 	if err != nil {
 		return err
 	}
+	_ = l.socket.SetDeadline(time.Now().Add(loginTimeout))
 	if l.isBox {
 		err = conn.Run(fmt.Appendf(nil, "SET NAMES utf8mb4, sql_select_limit = %d", rowsMax+1), &sqlOutput{})
 	} else {
@@ -106,30 +117,6 @@ func configurePages(conn *mysql.Conn) error {
 		return err
 	}
 	return command(conn, comSetOption, "\x01\x00") // one statement at a time, since EXPLAIN is given other users' text
-}
-
-// another returns a link for a further connection of the same account.
-func (l *sqlLink) another() *sqlLink {
-	return &sqlLink{who: l.who, link: link{dial: l.dial}, server: l.server}
-}
-
-// renew replaces an old login, because a connection keeps its global privileges after REVOKE and DROP USER. If the
-// server has no connection to spare, the old one stays: the pages are needed most when the server is full.
-func (l *sqlLink) renew(ctx context.Context) error {
-	l.busy.Lock()
-	defer l.busy.Unlock()
-	if l.open == nil || time.Since(l.since) < loginAgeMax {
-		return nil
-	}
-	next := l.another()
-	if err := next.login(context.WithoutCancel(ctx)); refusesAccount(err) {
-		return &loginError{err}
-	} else if err == nil && l.adopt(next.socket) == nil {
-		l.open.Close()
-		l.open, l.socket = next.open, next.socket
-	}
-	l.since = next.since
-	return nil
 }
 
 // refusesAccount reports whether a login failed because the account or its password is no longer valid.
@@ -157,58 +144,94 @@ func (l *sqlLink) run(ctx context.Context, schema, statements string) (out sqlOu
 		}
 		schema, l.schema = cmp.Or(schema, l.schema), ""
 	}
-	if schema == l.schema { // in a cluster, selecting it again would count as a use by the open transaction
-		schema = ""
-	}
-	ctx, cancel := context.WithTimeout(ctx, statementTimeout)
-	defer cancel()
-	killed := make(chan struct{})
-	l.setRunning(l.open.ID)
-	stop := context.AfterFunc(ctx, func() {
-		defer close(killed)
-		_ = l.kill() // if it fails, the connection's deadline ends the wait
-	})
-	if err = l.socket.SetDeadline(time.Now().Add(statementTimeout + killTimeout)); err == nil && schema != "" {
-		if err = command(l.open, comInitDB, schema); err == nil && l.isBox {
-			l.schema = schema
+	if err = l.use(schema); err == nil {
+		err = l.execute(ctx, statements, &out)
+		if hasCode(err, noDatabase) { // it was dropped, and may have been created again
+			l.schema = ""
+		}
+		if l.isBox && !isBroken(err) && mayUse(statements) {
+			if failed := l.readSchema(); isBroken(failed) {
+				err = failed
+			}
+			out.Schema = l.schema
 		}
 	}
-	if err == nil {
-		err = l.open.Run([]byte(statements), &out)
-	}
-	if !stop() {
-		<-killed // otherwise the KILL could hit the next statement
-	}
-	l.setRunning(0)
-	if _, answered := errors.AsType[*mysql.Error](err); err != nil && !answered {
+	if isBroken(err) {
 		l.socket.Close()
 		l.open = nil
 		return out, fmt.Errorf("the connection was lost, and with it any open transaction; the statement may still take effect: %w", err)
 	}
-	if hasCode(err, noDatabase) { // it was dropped, and may have been created again
+	return out, err
+}
+
+// isBroken reports whether an error is not the server's reply, and so leaves the connection unusable.
+func isBroken(err error) bool {
+	_, answered := errors.AsType[*mysql.Error](err)
+	return err != nil && !answered
+}
+
+// use selects a database, unless the name is empty.
+func (l *sqlLink) use(schema string) error {
+	if schema == "" || schema == l.schema { // in a cluster, selecting it again would count as a use by the open transaction
+		return nil
+	}
+	_ = l.socket.SetDeadline(time.Now().Add(statementTimeout))
+	err := command(l.open, comInitDB, schema)
+	switch {
+	case !l.isBox || isBroken(err):
+	case err == nil:
+		l.schema = schema
+	case hasCode(err, unknownDatabase): // a statement such as CREATE DATABASE may run if it cannot hit another database
+		if failed := l.readSchema(); failed != nil || l.schema == "" {
+			return failed
+		}
+	case !hasCode(err, notSupported): // a cluster's open transaction refuses another shard, and stays where it is
 		l.schema = ""
 	}
-	if l.isBox && mayUse.MatchString(statements) {
-		l.schema = l.readSchema()
-		out.Schema = l.schema
+	return err
+}
+
+// execute runs statements, and kills them when ctx ends or after statementTimeout.
+func (l *sqlLink) execute(ctx context.Context, statements string, out *sqlOutput) error {
+	ctx, cancel := context.WithTimeout(ctx, statementTimeout)
+	defer cancel()
+	killed := make(chan struct{})
+	l.setRunning(l.open.ID)
+	defer l.setRunning(0)
+	stop := context.AfterFunc(ctx, func() {
+		defer close(killed)
+		_, _ = l.kill() // if it fails, the connection's deadline ends the wait
+	})
+	_ = l.socket.SetDeadline(time.Now().Add(statementTimeout + killTimeout))
+	err := l.open.Run([]byte(statements), out)
+	if !stop() {
+		<-killed // otherwise the KILL could hit the next statement
 	}
 	if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		err = fmt.Errorf("%w; the console limits a statement to %v", err, statementTimeout)
 	}
-	return out, err
+	return err
 }
 
-// mayUse matches text that may have a USE statement. Only such text is followed by readSchema, which resets the
-// connection's warnings.
-var mayUse = regexp.MustCompile(`(?i)(^|[;/!\d\n])[[:space:]]*use\b`)
+var (
+	useKeyword = regexp.MustCompile(`(?i)(^|[;/!\d\n])[[:space:]]*use\b`)
+	indexHint  = regexp.MustCompile(`(?i)\buse\s+(index|key)(\s*\(|\s+for\s)`)
+)
 
-// readSchema returns the connection's current database, or "".
-func (l *sqlLink) readSchema() string {
+// mayUse reports whether text may have a USE statement. Only such text is followed by readSchema, which resets the
+// connection's warnings, FOUND_ROWS() and ROW_COUNT().
+func mayUse(text string) bool { return useKeyword.MatchString(indexHint.ReplaceAllString(text, "")) }
+
+// readSchema sets l.schema to the connection's current database, or to "" if it has none or the query fails.
+func (l *sqlLink) readSchema() error {
 	var out sqlOutput
-	if l.open.Run([]byte("SELECT DATABASE() AS name LIMIT 1"), &out) != nil {
-		return ""
+	l.schema = ""
+	_ = l.socket.SetDeadline(time.Now().Add(statementTimeout))
+	err := l.open.Run([]byte("SELECT DATABASE() AS name LIMIT 1"), &out)
+	if err == nil {
+		l.schema = out.Results[0].cell(out.Results[0].Rows[0], "name")
 	}
-	return out.Results[0].cell(out.Results[0].Rows[0], "name")
+	return err
 }
 
 func (l *sqlLink) setRunning(id uint32) {
@@ -218,38 +241,36 @@ func (l *sqlLink) setRunning(id uint32) {
 }
 
 // kill interrupts the running statement, if there is one. Only that statement's reply tells whether it took effect.
-func (l *sqlLink) kill() error {
+func (l *sqlLink) kill() (running bool, err error) {
 	l.killing.Lock()
 	defer l.killing.Unlock()
 	if l.running == 0 {
-		return nil
+		return false, nil
 	}
-	statement, killer := fmt.Sprint("KILL QUERY ", l.running), l.another()
-	err := killer.login(context.Background())
+	statement, killer := fmt.Sprint("KILL QUERY ", l.running), &sqlLink{who: l.who, link: link{dial: l.dial}, server: l.server}
+	err = killer.login(context.Background())
 	if err == nil {
 		defer killer.open.Close()
 		_ = killer.socket.SetDeadline(time.Now().Add(killTimeout))
-		return killer.open.Run([]byte(statement), &sqlOutput{})
+		return true, killer.open.Run([]byte(statement), &sqlOutput{})
 	}
 	if l.spare != nil {
 		_, err = l.spare.run(context.Background(), "", statement)
 	}
-	return err
+	return true, err
 }
 
-// cancelSQL interrupts the statement of the SQL box.
+// cancelSQL interrupts the statement of the SQL box. It reports whether there was one, since the request may overtake it.
 func cancelSQL(_ context.Context, c *sqlClient, _ struct{}) (any, error) {
-	if err := c.box.kill(); err != nil {
+	running, err := c.box.kill()
+	if err != nil {
 		return nil, errors.New("the statement could not be cancelled: " + err.Error()) // not a loginError, which would log the page out
 	}
-	return struct{}{}, nil
+	return map[string]bool{"running": running}, nil
 }
 
 // query runs one statement and returns its result.
 func (l *sqlLink) query(ctx context.Context, schema, statement string) (*sqlResult, error) {
-	if err := l.renew(ctx); err != nil {
-		return nil, err
-	}
 	out, err := l.run(ctx, schema, statement)
 	if err != nil {
 		return nil, err
@@ -268,8 +289,6 @@ func runSQL(ctx context.Context, c *sqlClient, r sqlRequest) (any, error) {
 	l := &c.pages
 	if r.Box {
 		l = &c.box
-	} else if err := l.renew(ctx); err != nil {
-		return nil, err
 	}
 	began := time.Now()
 	out, err := l.run(ctx, r.Schema, r.Statement)

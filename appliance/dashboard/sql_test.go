@@ -1,16 +1,18 @@
 package dashboard_test
 
 import (
+	"bytes"
 	"context"
+	"fmt"
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"os"
 	"strings"
 	"testing"
 
 	"github.com/pandabeardb/panda/appliance/dashboard"
 	"github.com/pandabeardb/panda/appliance/demo/demotest"
-	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/internal/testenv"
 )
 
@@ -24,6 +26,14 @@ func testUse(t *testing.T, d *demotest.Demo) {
 	root.want(`[["shop"]]`, "sql", box("SELECT DATABASE()"))
 	root.want(`"warnings":1`, "sql", box("SELECT 'no use' + 1"))
 	root.want("1292", "sql", box("SHOW WARNINGS"))
+	root.want(`"rows":[]`, "sql", box("SELECT 1 FROM products t1 USE INDEX ()\nUSE KEY FOR ORDER BY () LIMIT 0"))
+	root.want(`[["0"]]`, "sql", box("SELECT FOUND_ROWS()"))
+
+	inGone := func(statement string) object { return object{"statement": statement, "schema": "gone", "box": true} }
+	root.want("ERROR 1049", "sql", inGone("DO 'not in shop'"))
+	root.want(`"results"`, "sql", box("CREATE DATABASE gone; USE gone; DROP DATABASE gone"))
+	root.want(`"results"`, "sql", inGone("CREATE DATABASE gone"))
+	root.want(`[["gone"]]`, "sql", inGone("SELECT DATABASE(); DROP DATABASE gone"))
 }
 
 // testCancel uses an account that cannot open a third connection for the KILL.
@@ -37,11 +47,11 @@ func testCancel(t *testing.T, d *demotest.Demo) {
 	done := make(chan string)
 	go func() { done <- two.want("", "sql", deletion) }()
 	testenv.Await(t, "the statement", sleeps)
-	two.want("{}", "cancel", nil)
+	two.want(`"running":true`, "cancel", nil)
 	if reply := <-done; !strings.Contains(reply, "ERROR 1317") && !strings.Contains(reply, `"affected":0`) { // an interrupted SLEEP returns 1
 		t.Errorf("the cancelled statement: %s", reply)
 	}
-	two.want("{}", "cancel", nil) // nothing runs
+	two.want(`"running":false`, "cancel", nil)
 
 	ctx, leave := context.WithCancel(t.Context())
 	go two.send(ctx, "sql", deletion, nil)
@@ -50,37 +60,54 @@ func testCancel(t *testing.T, d *demotest.Demo) {
 	two.want(`[["2"]]`, "sql", box("SELECT COUNT(*) FROM kept"))
 }
 
-// A quietServer has had no deadlocks.
+// testChangedAccounts uses an account that can log in only for its pages and its SQL box.
+func testChangedAccounts(t *testing.T, d *demotest.Demo) {
+	d.SQL(t, "CREATE TABLE shop.pending (n INT) ENGINE=InnoDB")
+	for i, change := range []string{"REVOKE PROCESS ON *.* FROM %s", "GRANT USAGE ON *.* TO %s IDENTIFIED BY 'other'", "DROP USER %s"} {
+		user := fmt.Sprint("mon", i)
+		alter := func(format string) {
+			d.SQL(t, fmt.Sprintf(format+";"+format, user+"@localhost", user+"@'127.0.0.1'"))
+		}
+		alter("GRANT PROCESS, INSERT ON *.* TO %s IDENTIFIED BY 'pw' WITH MAX_CONNECTIONS_PER_HOUR 2")
+		mon := login(t, d, "mysql", user, "pw")
+		mon.want(`"affected":1`, "sql", box("BEGIN; INSERT INTO pending VALUES (1)"))
+		alter("GRANT SELECT ON shop.pending TO %s")
+		mon.want(`"deadlocks":`, "deadlocks", object{})
+		alter(change)
+		mon.want("The account has changed", "sql", box("COMMIT"))
+		mon.want("The session has ended", "deadlocks", object{})
+	}
+	login(t, d, "mysql", "root", "").want(`[["0"]]`, "sql", box("SELECT COUNT(*) FROM pending FOR UPDATE"))
+}
+
+// A cutConn fails at the query for the current database.
+type cutConn struct{ net.Conn }
+
+func (c cutConn) Write(p []byte) (int, error) {
+	if bytes.Contains(p, []byte("SELECT DATABASE() AS name")) {
+		return 0, os.ErrDeadlineExceeded
+	}
+	return c.Conn.Write(p)
+}
+
+// A quietServer has accounts that never change.
 type quietServer struct{ dashboard.SQLServer }
 
-func (quietServer) Exclude(uint64) func()       { return func() {} }
-func (quietServer) Deadlocks() []*disk.Deadlock { return nil }
+func (quietServer) Exclude(uint64) func()            { return func() {} }
+func (quietServer) WatchAccounts() func(string) bool { return func(string) bool { return false } }
 
-// testOldLogins runs a console in the test's process, where its logins can be aged.
-func testOldLogins(t *testing.T, d *demotest.Demo) {
+func testLossAfterUse(t *testing.T, d *demotest.Demo) {
 	console := dashboard.New(nil, dashboard.Servers{
 		MySQL: func(ctx context.Context) (net.Conn, error) {
-			return new(net.Dialer).DialContext(ctx, "tcp", d.Addresses["mysql"])
+			conn, err := new(net.Dialer).DialContext(ctx, "tcp", d.Addresses["mysql"])
+			return cutConn{conn}, err
 		},
 		SQL: func() dashboard.SQLServer { return quietServer{} },
 	}, dashboard.Gate{Operator: func(*http.Request) error { return nil }})
 	defer console.Close()
 	server := httptest.NewServer(console)
 	defer server.Close()
-	const accounts = "mon@localhost, mon@'127.0.0.1'"
-	d.SQL(t, "GRANT PROCESS ON *.* TO mon@localhost IDENTIFIED BY 'pw', mon@'127.0.0.1' IDENTIFIED BY 'pw'")
-	mon := login(t, &demotest.Demo{Admin: server.Listener.Addr().String()}, "mysql", "mon", "pw")
-	after := func(change, want string) {
-		t.Helper()
-		d.SQL(t, change)
-		console.AgeLogins()
-		mon.want(want, "deadlocks", object{})
-	}
-	after("DO 0", `"deadlocks":[]`)
-	after("GRANT USAGE ON *.* TO "+accounts+" WITH MAX_USER_CONNECTIONS 1", `"deadlocks":[]`)
-	after("GRANT USAGE ON *.* TO "+accounts+" WITH MAX_USER_CONNECTIONS 0; REVOKE PROCESS ON *.* FROM "+accounts, "ERROR 1227")
-	inBox := object{"statement": "DO 0", "box": true}
-	mon.want(`"results"`, "sql", inBox)
-	after("DROP USER "+accounts, `"logged_in":false`)
-	mon.want("The session has ended", "sql", inBox)
+	root := login(t, &demotest.Demo{Admin: server.Listener.Addr().String()}, "mysql", "root", "")
+	root.want("the connection was lost", "sql", box("SET @old = 1; USE mysql"))
+	root.want(`[["shop",null]]`, "sql", box("SELECT DATABASE(), @old"))
 }

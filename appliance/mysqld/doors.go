@@ -2,7 +2,9 @@ package mysqld
 
 import (
 	"slices"
+	"strings"
 
+	"github.com/pandabeardb/panda/disk/sql/accounts"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 )
 
@@ -33,6 +35,48 @@ func (s *Service) OpenAccounts() (names []string, all bool) {
 // OpenAccounts is Service.OpenAccounts for a server without a node.
 func (m *Server) OpenAccounts() (names []string, all bool) {
 	return m.config.root.unprotected(m.engine), m.config.OpenToAll
+}
+
+// WatchAccounts returns a function that reports whether an account, given as user@host, has since been dropped or
+// locked, or has other credentials or global privileges. It reports no change unless the node has its own tables or a
+// replica of the home shard.
+func (s *Service) WatchAccounts() (changed func(account string) bool) {
+	return watchAccounts(func() *accounts.Accounts {
+		if e := s.accounts.Load(); e != nil {
+			return e.Accounts()
+		}
+		return nil
+	})
+}
+
+// WatchAccounts is Service.WatchAccounts for a server without a node.
+func (m *Server) WatchAccounts() (changed func(account string) bool) {
+	return watchAccounts(m.engine.Accounts)
+}
+
+func watchAccounts(current func() *accounts.Accounts) (changed func(account string) bool) {
+	before := current()
+	return func(account string) bool {
+		now := current()
+		return before != nil && now != nil && loginStateOf(before, account) != loginStateOf(now, account)
+	}
+}
+
+// A loginState holds the properties of an account that the server reads only at login.
+type loginState struct {
+	exists, locked, expired      bool
+	password, plugin, authString string
+	global                       accounts.Privileges // without those of roles, which open connections follow
+}
+
+func loginStateOf(a *accounts.Accounts, account string) loginState {
+	at := strings.LastIndexByte(account, '@')
+	l := a.Account(account[:max(at, 0)], account[at+1:])
+	if l == nil {
+		return loginState{}
+	}
+	global, _ := a.NewSecurityContext(l, l.User, l.Host, "").SessionState()
+	return loginState{true, l.Locked, l.Expired, l.Password, l.Plugin, l.AuthString, global}
 }
 
 // NeedsRootGuard reports whether a root account may have no protection other than the node's settings.

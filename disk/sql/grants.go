@@ -87,6 +87,9 @@ func (s *Server) Login(user, host, ip string) *accounts.Login {
 	return a.Login(user, host, ip)
 }
 
+// Accounts returns an immutable snapshot of the grant tables, or nil if the server checks no logins.
+func (s *Server) Accounts() *accounts.Accounts { return s.accounts.Load() }
+
 // Unprotected returns the accounts that have no password.
 func (s *Server) Unprotected() []string {
 	if a := s.accounts.Load(); a != nil {

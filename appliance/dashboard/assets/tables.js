@@ -101,10 +101,14 @@ const rollBack = () => post("mysql", "sql", { statement: "ROLLBACK; UNLOCK TABLE
 function sqlBox(schema, follow, page) {
   const output = h("div.stack.boxed", { "aria-live": "polite" });
   const run = h("button.primary", "Run");
-  const cancel = button("Cancel", () => {
+  const cancel = button("Cancel", async () => {
     const note = running;
     fill(note, h("p.muted", "Cancelling…"));
-    post("mysql", "cancel").catch(error => fill(note, errorNotice(error)));
+    try { // the request may arrive before the statement
+      while (running === note && !(await post("mysql", "cancel")).running) await new Promise(resolve => setTimeout(resolve, 100));
+    } catch (error) {
+      fill(note, errorNotice(error));
+    }
   });
   let running = null; // the note that is shown until the reply arrives
   const input = h("textarea", {

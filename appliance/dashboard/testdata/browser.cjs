@@ -311,12 +311,8 @@ async function databases(user) {
   await isIn("shop");
   await runSQL(user, "SELECT SLEEP(50) AS slept");
   await selector.selectOption("mysql");
-  const slept = page.locator("th", { hasText: "slept" }).or(page.getByText("ERROR 1317"));
-  for (let i = 0; i < 20 && !await slept.isVisible(); i++) { // the first Cancel may arrive before the statement
-    await page.getByRole("button", { name: "Cancel", includeHidden: true }).evaluate(button => button.hidden || button.click());
-    await page.waitForTimeout(250);
-  }
-  assert(await slept.isVisible(), "the cancelled statement's own reply is shown");
+  await page.getByRole("button", { name: "Cancel" }).click();
+  await page.locator("th", { hasText: "slept" }).or(page.getByText("ERROR 1317")).waitFor(); // the statement's own reply
   await isIn("mysql");
   await runSQL(user, "USE shop");
   await see("orders");
