@@ -3,7 +3,11 @@ package disk
 import "math"
 
 // A CounterFollower is an AutoIncrementer that can advance its counter without storing it.
-type CounterFollower interface{ FollowCounter(number uint64) }
+type CounterFollower interface {
+	FollowCounter(number uint64)
+	// StoreCounter is like FollowCounter, but then makes the counter durable.
+	StoreCounter(number uint64) error
+}
 
 // CounterValue returns the AUTO_INCREMENT number that a value of the column uses up. It is 0 for NULL and for a negative
 // value.

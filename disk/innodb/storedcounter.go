@@ -196,6 +196,23 @@ func (r *openTable) FollowCounter(number uint64) {
 	}
 }
 
+// StoreCounter takes over the counter from a partition that is about to be dropped or emptied.
+func (r *openTable) StoreCounter(number uint64) error {
+	s := r.engine.store
+	if s == nil || r.canWrite() != nil || !r.engine.personality.StoresAutoIncrement() {
+		return nil
+	}
+	r.FollowCounter(number)
+	r.engine.stateOf(r).queueCounter()
+	s.writing.Lock()
+	err := s.storeCounters(0)
+	s.writing.Unlock()
+	if err != nil {
+		return err
+	}
+	return s.checkLog(s.log.Sync())
+}
+
 // storeUnusedValues keeps the values of a transaction that rolls back from being given out again after a crash.
 func (t *Transaction) storeUnusedValues() {
 	if len(t.movedCounters) > 0 {

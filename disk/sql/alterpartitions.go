@@ -112,6 +112,7 @@ func (m *partitionAlter) swap() error {
 	if err != nil {
 		return err
 	}
+	m.handOverAutoIncrement()
 	err = s.server.tables.Redefine(source, func() error {
 		if m.emptied != nil {
 			return m.dir.TruncatePartitions(source.Table, m.emptied)
@@ -122,6 +123,20 @@ func (m *partitionAlter) swap() error {
 		m.keepAutoIncrement()
 	}
 	return s.noteStep(step, err)
+}
+
+// handOverAutoIncrement stores the AUTO_INCREMENT counter in a partition that stays as it is. Until now, only the first
+// partition may have stored it.
+func (m *partitionAlter) handOverAutoIncrement() {
+	kept := slices.IndexFunc(partitions.FilesOf(m.source), func(file string) bool {
+		return slices.Contains(m.details.Partitions, file) && !slices.Contains(m.emptied, file)
+	})
+	if kept < 0 || m.details.AutoIncrement <= 1 {
+		return
+	}
+	if part, ok := m.source.Rows.(disk.Partitioned).Parts()[kept].(disk.CounterFollower); ok {
+		_ = part.StoreCounter(m.details.AutoIncrement - 1) // partitions must remain droppable on a full disk
+	}
 }
 
 // keepAutoIncrement restores the table's AUTO_INCREMENT counter. The row with the highest value may have been in a
