@@ -246,6 +246,9 @@ func (f *clientFile) Read(p []byte) (int, error) {
 	for len(f.piece) == 0 {
 		var more bool
 		if f.piece, more = f.next(); !more {
+			if f.err == io.EOF { // the connection has ended, not the file
+				return 0, errno.New(errno.NetReadError)
+			}
 			return 0, firstError(f.err, io.EOF)
 		}
 	}
