@@ -67,3 +67,6 @@ func (p Personality) RefusesUndecidedCollations() bool { return p == MySQL84 }
 
 // ReconcilesCoercibleCollations reports whether two coercible strings may have different collations of one character set.
 func (p Personality) ReconcilesCoercibleCollations() bool { return p == MySQL84 }
+
+// IgnoresOverflows reports whether IGNORE can turn an arithmetic overflow into 0 and a warning.
+func (p Personality) IgnoresOverflows() bool { return p != MySQL84 }

@@ -169,3 +169,13 @@ func TestDropWithoutAFile(t *testing.T) {
 	})
 	g.run("SELECT * FROM member", "\n7\n")
 }
+
+func TestCatalogWarnsOfAnUnreadableTable(t *testing.T) {
+	root := t.TempDir()
+	s := openHouse(t, root).guest("test").Session
+	expectAnswers(t, s, "CREATE TABLE t (n INT) ENGINE=MyISAM", "ok", "FLUSH TABLES", "ok")
+	if err := os.Remove(root + "/test/t.MYI"); err != nil {
+		t.Fatal(err)
+	}
+	expectAnswers(t, s, "SELECT column_name FROM information_schema.columns WHERE table_schema = 'test'", "ok", "SHOW COUNT(*) WARNINGS", "ok 1")
+}

@@ -5,7 +5,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/pandabeardb/panda/disk/personality"
 	"github.com/pandabeardb/panda/disk/sql"
 	"github.com/pandabeardb/panda/disk/sql/sqltest"
 )
@@ -38,14 +37,9 @@ func TestNewScheduleHasNoEndInMySQL84(t *testing.T) {
 		"SELECT ends FROM information_schema.events", "ok NULL")
 }
 
-// A memory84 is a directory in memory with the personality 8.4.
-type memory84 struct{ *sqltest.Directory }
-
-func (memory84) Personality() personality.Personality { return personality.MySQL84 }
-
 func TestEventsMissNoExecution(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		server, err := sql.Open(memory84{sqltest.New()})
+		server, err := sql.Open(directory84{sqltest.New()})
 		if err != nil {
 			t.Fatal(err)
 		}

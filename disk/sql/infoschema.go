@@ -104,6 +104,8 @@ func (s infoSchemaHost) WarnInvalidView(view *planner.Source) string {
 	return e.Text
 }
 
+func (s infoSchemaHost) WarnSkipped(why error) { s.warn("Warning", toMySQLError(why)) }
+
 func (s infoSchemaHost) Variables(global bool, each func(name, value string)) {
 	s.variables.Each(variableScope(global), each)
 }

@@ -32,7 +32,7 @@ type Context struct {
 	RowNumber       int            // the current row, for warnings; 0 counts as 1
 	Err             error          // the first error; row loops must check it
 	IgnoreErrors    bool           // IGNORE: a scalar subquery with several rows yields NULL
-	ZeroOnOverflow  bool           // out-of-range numbers become zero instead of failing
+	ZeroOnOverflow  bool           // out-of-range numbers become zero, if Personality.IgnoresOverflows
 	ConvertedBase   bool           // BIN, OCT or CONV has produced a value
 	ImpossibleWhere bool           // constants alone showed that the last query matches no row
 	SkippedRows     int64          // rows skipped by the OFFSET of the last finished query; FOUND_ROWS() counts them

@@ -22,7 +22,7 @@ func (ctx *Context) OutOfRange(what string, e Expression) values.Value {
 		return true
 	})
 	sqlErr := errno.New(errno.DataOutOfRange, what, Format(e))
-	if !ctx.ZeroOnOverflow {
+	if !ctx.ZeroOnOverflow || !ctx.Session.Personality.IgnoresOverflows() {
 		ctx.Fail(sqlErr)
 		return values.Value{}
 	}

@@ -398,7 +398,10 @@ func matchesLike(ctx *eval.Context, text, pattern []byte, escape rune, same func
 			retryText, retryPattern, canRetry = text, pattern, true
 		case n > 0 && (want == '_' && !literal || same(want, have)):
 			text, pattern = text[size:], pattern[n:]
-		case canRetry && !ctx.IsKilled():
+		case canRetry && ctx.IsKilled():
+			ctx.Fail(disk.ErrKilled)
+			return false
+		case canRetry:
 			_, size = utf8.DecodeRune(retryText)
 			retryText = retryText[size:]
 			text, pattern = retryText, retryPattern

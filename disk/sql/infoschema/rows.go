@@ -26,6 +26,8 @@ type Server interface {
 	Table(schema, name string) (*planner.Source, error)
 	// WarnInvalidView warns that a view without a Table cannot be read, and returns the message.
 	WarnInvalidView(view *planner.Source) string
+	// WarnSkipped warns that a table is left out because it cannot be opened.
+	WarnSkipped(why error)
 	// TemporaryTable returns a temporary table, or nil. Only SHOW sees temporary tables. A temporary table hides other
 	// tables with the same name.
 	TemporaryTable(schema, name string) *planner.Source
@@ -287,7 +289,10 @@ func (w *filler) eachTable(each func(s *planner.Source) error) error {
 			switch {
 			case err == nil:
 				err = each(s)
-			case w.addBroken == nil || errors.As(err, &sqlErr) && sqlErr.Code == errno.NoSuchTable: // it was dropped just now
+			case errors.As(err, &sqlErr) && sqlErr.Code == errno.NoSuchTable: // it was dropped just now
+				err = nil
+			case w.addBroken == nil:
+				w.server.WarnSkipped(err)
 				err = nil
 			default:
 				err = w.addBroken(schema, name, err)
