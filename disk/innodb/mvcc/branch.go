@@ -12,12 +12,12 @@ func (t *Trx) Absorb(branch *Trx) {
 			h.record.exclusive = t
 			continue
 		}
-		h.keyRange.holder = t
 		for _, r := range h.index.ranges() {
-			if r.soleHolder == branch {
-				r.soleHolder = t
+			if r.rangeLocks.moveToList(h.keyRange); r.rangeLocks.soleHolder == branch {
+				r.rangeLocks.soleHolder = t
 			}
 		}
+		h.keyRange.holder = t
 	}
 	t.charge(branch.Bytes())
 	branch.charge(-branch.Bytes())

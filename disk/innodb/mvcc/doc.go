@@ -17,7 +17,8 @@
 // # Locks
 //
 // A record lock covers one row. A RangeLock covers consecutive rows and the gaps between them, and serves
-// as next-key and gap lock (lock.go, rangelock.go). An uncommitted version locks its row implicitly. Table locks and
+// as next-key and gap lock (lock.go, rangelock.go). A partition with many range locks keeps them in an interval tree
+// (lockset.go, locktree.go). An uncommitted version locks its row implicitly. Table locks and
 // intention locks are in tablelock.go. The lock queue, the lock wait timeout, duplicate key checks and
 // deadlock detection are in lockwait.go, and lock escalation is in escalate.go.
 //

@@ -15,7 +15,7 @@ type lockCompaction struct {
 
 const (
 	impliedLocksMin = 1024 // with fewer redundant locks, a compaction is not worthwhile
-	mergedLocksMin  = 16   // range locks are searched one by one, so each must replace many locks
+	mergedLocksMin  = 16   // a merged lock also covers other rows, so it must replace many locks
 )
 
 // markImplied records that a row is now locked implicitly, by the transaction's record in the pages.
@@ -101,7 +101,11 @@ func (t *Trx) escalate() {
 	for _, class := range classes {
 		t.mergeClass(class, byClass[class])
 		for _, r := range class.index.ranges() {
-			r.rangeLocks = slices.DeleteFunc(r.rangeLocks, (*RangeLock).Merged)
+			for _, l := range slices.Backward(r.rangeLocks.all()) {
+				if l.lock.merged {
+					r.rangeLocks.remove(l.lock)
+				}
+			}
 		}
 	}
 }
@@ -172,8 +176,8 @@ func (t *Trx) conflictsOf(class lockClass) conflicts {
 			}
 			return true
 		})
-		for _, s := range r.rangeLocks {
-			if s.holder != t && (s.exclusive || class.exclusive) {
+		for _, l := range r.rangeLocks.all() {
+			if s := l.lock; s.holder != t && (s.exclusive || class.exclusive) {
 				c.ranges = append(c.ranges, s)
 			}
 		}

@@ -40,7 +40,7 @@ func (t *Trx) LockWholeTable(r *TableVersions, hidden []*TableVersions) bool {
 	}
 	for _, o := range r.versionIndexes {
 		for _, p := range o.ranges() { // with no stored row, other transactions can lock only gaps
-			if slices.ContainsFunc(p.rangeLocks, func(s *RangeLock) bool { return s.holder != t }) {
+			if slices.ContainsFunc(p.rangeLocks.all(), func(l listedLock) bool { return l.lock.holder != t }) {
 				return false
 			}
 		}

@@ -53,12 +53,7 @@ func (x *Index) HasLocks() bool {
 	return slices.ContainsFunc(x.ranges(), func(r keyRange) bool { return r.lockCount() > 0 })
 }
 
-// recentRangeLocks is the number of recent range locks that holdsLock searches when no transaction is waiting.
-const recentRangeLocks = 64
-
-// holdsLock reports whether a transaction holds a row lock of at least the given strength. While no transaction
-// waits, it searches only the newest range locks. A full search would be slow for a transaction that changes many rows,
-// and a duplicate lock is harmless.
+// holdsLock reports whether a transaction holds a row lock of at least the given strength.
 func (x *Index) holdsLock(of *Trx, key [][]byte, exclusive bool) bool {
 	p := x.partitionOf(key)
 	if !of.Guard.latch(p) {
@@ -67,13 +62,7 @@ func (x *Index) holdsLock(of *Trx, key [][]byte, exclusive bool) bool {
 	if l, ok := x.findRecordLock(p, key); ok && (l.exclusive == of || !exclusive && slices.Contains(l.shared, of)) {
 		return true
 	}
-	spans := p.rangeLocks
-	if len(of.store.waiting) == 0 {
-		spans = spans[max(len(spans)-recentRangeLocks, 0):]
-	}
-	return slices.ContainsFunc(spans, func(s *RangeLock) bool {
-		return s.holder == of && (s.exclusive || !exclusive) && s.covers(key)
-	})
+	return p.rangeLocks.hasMatch(lockQuery{key: key, trx: of, own: true, exclusiveOnly: exclusive})
 }
 
 // eachConflict visits every other transaction that holds a conflicting lock on a row, or is ahead in the queue for such
@@ -93,10 +82,8 @@ func (x *Index) eachConflict(of *Trx, key [][]byte, exclusive bool, each func(*T
 			}
 		}
 	}
-	for _, s := range p.foreignRangeLocks(of) {
-		if s.holder != of && (s.exclusive || exclusive) && s.covers(key) && !each(s.holder) {
-			return false
-		}
+	if !p.rangeLocks.eachHolder(lockQuery{key: key, trx: of, exclusiveOnly: !exclusive}, each) {
+		return false
 	}
 	if len(of.store.waiting) > 0 {
 		return of.store.eachEarlierWaiter(of, x, key, exclusive, each)
@@ -200,7 +187,7 @@ func (t *Trx) CheckLockMemory() error {
 // fewer searches than CanLock and LockRecord. The Guard holds no other partition.
 func (t *Trx) TryLockRow(rows *Index, key [][]byte) bool {
 	r, p := rows.versions, rows.partitionOf(key)
-	if t.Guard.require(p); len(p.rangeLocks) > 0 || len(t.store.waiting) > 0 || len(r.writers) > 0 || p.changed.Len() > 0 && r.Chain(&t.Guard, key) != nil {
+	if t.Guard.require(p); p.rangeLocks.count() > 0 || len(t.store.waiting) > 0 || len(r.writers) > 0 || p.changed.Len() > 0 && r.Chain(&t.Guard, key) != nil {
 		return false
 	}
 	l := rows.newRecordLock(key)

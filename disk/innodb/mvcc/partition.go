@@ -23,9 +23,8 @@ type partition struct {
 	changed        memory.Tree[*indexEntry]
 	added, removed atomic.Uint64 // entries
 	recordLocks    memory.Tree[*recordLock]
-	lockProbe      recordLock   // the key of a search in recordLocks
-	rangeLocks     []*RangeLock // all that may overlap the range
-	soleHolder     *Trx         // the holder of all range locks; nil: there are several
+	lockProbe      recordLock // the key of a search in recordLocks
+	rangeLocks     rangeLockSet
 
 	lastWriter *stripe
 	handovers  int // how often lastWriter has changed
@@ -72,7 +71,7 @@ func deleteItem[T any](tree *memory.Tree[T], item T) {
 // isEmpty reports whether the partition has no changed rows. It needs no latch.
 func (p *partition) isEmpty() bool { return p.removed.Load() == p.added.Load() }
 
-func (p *partition) lockCount() int { return p.recordLocks.Len() + len(p.rangeLocks) }
+func (p *partition) lockCount() int { return p.recordLocks.Len() + p.rangeLocks.count() }
 
 // ranges returns the partitions in ascending order. The list is immutable.
 func (x *Index) ranges() []keyRange { return *x.keyRanges.Load() }
@@ -221,10 +220,11 @@ func (x *Index) moveItems(old *partition, made []keyRange, offset int) {
 		x.partitionOf(l.key).recordLocks.ReplaceOrInsert(l)
 		return true
 	})
-	for _, s := range old.rangeLocks {
+	for _, l := range old.rangeLocks.all() {
+		s := l.lock
 		first, end := s.span()
 		for i, r := range made {
-			if first <= offset+i && offset+i < end && !slices.Contains(r.rangeLocks, s) {
+			if first <= offset+i && offset+i < end && !r.rangeLocks.contains(s) {
 				r.addRangeLock(s)
 			}
 		}

@@ -1,9 +1,6 @@
 package mvcc
 
-import (
-	"slices"
-	"sync/atomic"
-)
+import "sync/atomic"
 
 // A RangeLock locks consecutive rows and the gaps between them, like a series of next-key locks. It covers the keys in
 // the interval (from, to]. A nil bound means unbounded. Each partition that the interval overlaps lists the lock.
@@ -42,6 +39,11 @@ func (s *RangeLock) bounds() (from, to [][]byte, open bool) {
 	return s.from, e.key, e.open
 }
 
+func (s *RangeLock) lowerBound() [][]byte {
+	from, _, _ := s.bounds()
+	return from
+}
+
 // span returns the positions of the partitions that list the lock.
 func (s *RangeLock) span() (first, end int) {
 	from, to, _ := s.bounds()
@@ -69,43 +71,11 @@ func (s *RangeLock) covers(key [][]byte) bool {
 // new lock.
 func (s *RangeLock) Merged() bool { return s.merged }
 
-func (p *partition) addRangeLock(s *RangeLock) {
-	if len(p.rangeLocks) == 0 {
-		p.soleHolder = s.holder
-	} else if p.soleHolder != s.holder {
-		p.soleHolder = nil
-	}
-	p.rangeLocks = append(p.rangeLocks, s)
-}
-
-func (p *partition) removeRangeLock(s *RangeLock) {
-	at := len(p.rangeLocks) - 1 // the newest locks are at the end
-	for p.rangeLocks[at] != s {
-		at--
-	}
-	if p.rangeLocks = slices.Delete(p.rangeLocks, at, at+1); len(p.rangeLocks) == 0 {
-		p.soleHolder = nil // the pointer would keep the transaction's session in memory
-	}
-}
-
-// foreignRangeLocks returns all range locks, or none if they all belong to the given transaction.
-func (p *partition) foreignRangeLocks(of *Trx) []*RangeLock {
-	if p.soleHolder == of {
-		return nil
-	}
-	return p.rangeLocks
-}
-
 // eachGapHolder visits every other transaction that has a gap lock where `key` would be inserted.
 func (x *Index) eachGapHolder(of *Trx, key [][]byte, each func(*Trx) bool) (more bool) {
 	p := x.partitionOf(key)
 	of.Guard.require(p)
-	for _, s := range p.foreignRangeLocks(of) {
-		if s.holder != of && !s.rowsOnly && s.covers(key) && !each(s.holder) {
-			return false
-		}
-	}
-	return true
+	return p.rangeLocks.eachHolder(lockQuery{key: key, trx: of, gapsOnly: true}, each)
 }
 
 // LockRange locks the keys after `from`, up to `to`. If `open` is set, the row at that bound is excluded. The only error is
@@ -156,8 +126,11 @@ func (t *Trx) MoveEnd(s *RangeLock, to [][]byte, open bool) error {
 	if end < oldEnd || first != oldFirst { // a scan only moves forward, but a lock may always be wider than necessary
 		return nil
 	}
+	last := s.index.ranges()[oldEnd-1].partition
+	t.Guard.latch(last)
 	err := t.listRangeLock(s, oldEnd, end)
 	if err == nil {
+		last.rangeLocks.moveToList(s)
 		s.end.Store(newRangeEnd(to, open))
 	}
 	return err
@@ -168,6 +141,6 @@ func (t *Trx) releaseRange(s *RangeLock) {
 	first, end := s.span()
 	for _, r := range s.index.ranges()[first:end] {
 		t.Guard.latchOnly(r.partition)
-		r.removeRangeLock(s)
+		r.rangeLocks.remove(s)
 	}
 }
