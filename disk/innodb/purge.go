@@ -277,7 +277,7 @@ func (m *mtr) purgeEntries(ts *tableState, r *undo.Record) error {
 }
 
 // isEntryNeeded reports whether a secondary index entry belongs to any version of a row that a reader or a rollback can
-// still reach.
+// still reach. Each version that it passes counts as a step of the slice, since a row may have any number of them.
 func (m *mtr) isEntryNeeded(o *indexState, row, key [][]byte) (needed bool, err error) {
 	v := m.probe.bind(o.state, m.Writer)
 	exists, err := v.find(row)
@@ -285,6 +285,7 @@ func (m *mtr) isEntryNeeded(o *indexState, row, key [][]byte) (needed bool, err 
 		if needed, err = v.hasEntry(o, key); needed || err != nil || m.isSeenByAll(v.trxID()) {
 			break
 		}
+		m.stepsLeft--
 	}
 	return needed, err
 }
