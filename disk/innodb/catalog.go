@@ -22,6 +22,7 @@ type catalog struct {
 	m      *mtr
 	system *tablespace.Space
 	page.Dictionary
+	keyChanges []foreignKeyChange // for Engine.storedKeys
 }
 
 func (m *mtr) catalog() (*catalog, error) {
@@ -31,7 +32,7 @@ func (m *mtr) catalog() (*catalog, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &catalog{m, s, page.ParseDictionary(d.Data)}, nil
+	return &catalog{m: m, system: s, Dictionary: page.ParseDictionary(d.Data)}, nil
 }
 
 // saveHeader stores the highest IDs in the dictionary header.

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/collation"
 )
 
 // The secondary indexes of SYS_FOREIGN.
@@ -20,6 +21,18 @@ type constraint struct {
 	id, child, parent, kind []byte
 	columns                 [][2][]byte // pairs of child and parent column names
 	created                 int         // from Engine.foreignKeyOrder
+}
+
+// decode returns the foreign key in memory of its own.
+func (k *constraint) decode() reference {
+	f := disk.ForeignKey{Name: string(k.id[bytes.IndexByte(k.id, '/')+1:])}
+	schema, name, _ := strings.Cut(string(k.parent), "/")
+	f.Schema, f.Table = collation.TableName(schema), collation.TableName(name)
+	for _, c := range k.columns {
+		f.Columns, f.References = append(f.Columns, string(c[childSide])), append(f.References, string(c[parentSide]))
+	}
+	DecodeActions(&f, disk.FormIndex.Uint(k.kind))
+	return reference{string(k.child), f, k.created}
 }
 
 // foreignRoot returns the root page of an index of a foreign key system table.
@@ -75,6 +88,7 @@ func (c *catalog) addConstraint(k *constraint) error {
 			err = c.insert(systemForeignColumns, roots[3], k.id, encodeUint(uint64(i), 4), names[0], names[1])
 		}
 	}
+	c.keyChanges = append(c.keyChanges, foreignKeyChange{reference: k.decode()})
 	return err
 }
 
@@ -116,7 +130,7 @@ func (c *catalog) removeConstraints(path string, to bool) (taken []*constraint, 
 		for _, column := range columns {
 			k.columns = append(k.columns, [2][]byte{column[4], column[5]})
 		}
-		taken = append(taken, k)
+		taken, c.keyChanges = append(taken, k), append(c.keyChanges, foreignKeyChange{reference: k.decode(), removed: true})
 	}
 	return taken, nil
 }

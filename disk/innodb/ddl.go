@@ -145,6 +145,9 @@ func (e *Engine) changeDictionary(do func(m *mtr, c *catalog) (func(), error)) e
 			e.foreignKeyCache.Store(nil)
 			e.mu.Lock()
 			defer e.mu.Unlock()
+			if e.storedKeys != nil && !e.storedKeys.apply(c.keyChanges) {
+				e.storedKeys = nil
+			}
 			done()
 		}, err
 	})

@@ -1,10 +1,9 @@
 package innodb
 
 import (
-	"strings"
+	"bytes"
 
 	"github.com/pandabeardb/panda/disk"
-	"github.com/pandabeardb/panda/disk/collation"
 	"github.com/pandabeardb/panda/disk/innodb/page"
 	"github.com/pandabeardb/panda/disk/innodb/tablespace"
 )
@@ -23,7 +22,9 @@ func (r *openTable) Details() (*disk.Details, error) {
 		if err != nil {
 			return nil, err
 		}
-		d.ForeignKeys = foreign.byChild[r.table.Path]
+		for _, key := range foreign.byChild[r.table.Path] {
+			d.ForeignKeys = append(d.ForeignKeys, cloneForeignKey(key))
+		}
 	}
 	return d, nil
 }
@@ -109,29 +110,22 @@ func (e *Engine) latchForeignKeys() (foreign []reference, unlatch func(), err er
 
 // readForeignKeys returns all foreign keys, unless DDL commits meanwhile.
 func (e *Engine) readForeignKeys() (foreign []reference, err error) {
-	columns := map[string][][2]string{}
+	columns := map[string][][2][]byte{}
 	table, list := e.dictionaryEntry(systemForeign.name), e.dictionaryEntry(systemForeignColumns.name)
 	if table == nil || list == nil || len(table.indexes) == 0 || len(list.indexes) == 0 {
 		return nil, nil // no foreign key was ever created
 	}
 	err = scanSystemTable(e.system, systemForeignColumns, list.indexes[0].root, func(v [][]byte) error {
 		id := string(v[0])
-		columns[id] = append(columns[id], [2]string{string(v[4]), string(v[5])})
+		columns[id] = append(columns[id], [2][]byte{bytes.Clone(v[4]), bytes.Clone(v[5])})
 		return nil
 	})
 	if err != nil {
 		return nil, err
 	}
 	err = scanSystemTable(e.system, systemForeign, table.indexes[0].root, func(v [][]byte) error {
-		id := string(v[0])
-		f := disk.ForeignKey{Name: id[strings.IndexByte(id, '/')+1:]}
-		schema, name, _ := strings.Cut(string(v[4]), "/")
-		f.Schema, f.Table = collation.TableName(schema), collation.TableName(name)
-		for _, c := range columns[id] {
-			f.Columns, f.References = append(f.Columns, c[0]), append(f.References, c[1])
-		}
-		DecodeActions(&f, disk.FormIndex.Uint(v[5]))
-		foreign = append(foreign, reference{string(v[3]), f})
+		k := constraint{id: v[0], child: v[3], parent: v[4], kind: v[5], columns: columns[string(v[0])]}
+		foreign = append(foreign, k.decode())
 		return nil
 	})
 	return foreign, err

@@ -40,7 +40,7 @@ type Engine struct {
 	unclean error
 	hasIbuf bool // the change buffer is not empty
 
-	foreignKeyCache atomic.Pointer[foreignKeyMap] // nil: must be read again
+	foreignKeyCache atomic.Pointer[foreignKeyMap] // nil: must be built again
 	definitions     atomic.Uint64                 // the number of DDL commits
 
 	syncKeepsName bool
@@ -55,6 +55,7 @@ type Engine struct {
 	mu                 sync.Mutex // guards Engine.tables and the fields below
 	spaces             map[string]*sharedSpace
 	states             map[string]*tableState // by table path
+	storedKeys         *storedForeignKeys     // nil: must be read from the dictionary
 	foreignKeyOrder    map[string]int         // creation order of the foreign keys added since startup; all others are older
 	foreignKeysCreated int                    // since startup
 }

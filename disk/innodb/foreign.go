@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -26,8 +27,9 @@ type foreignKeyMap struct {
 
 // A reference is a foreign key together with its child table.
 type reference struct {
-	table string // the child table's path
-	key   disk.ForeignKey
+	table   string // the child table's path
+	key     disk.ForeignKey
+	created int // from Engine.foreignKeyOrder
 }
 
 // id returns the foreign key's name in the dictionary.
@@ -40,27 +42,22 @@ func (e *Engine) foreignKeys() (*foreignKeyMap, error) {
 	}
 	// DDL commits and clears the cache under the exclusive latch. Without the shared latch, keys read before that
 	// commit could be cached after it.
-	all, unlatch, err := e.latchForeignKeys()
-	defer unlatch()
-	f := &foreignKeyMap{byChild: map[string][]disk.ForeignKey{}, byParent: map[string][]reference{}}
+	stored, unlock, err := e.lockForeignKeys()
 	if err != nil {
 		return nil, err
 	}
-	e.mu.Lock()
-	slices.SortStableFunc(all, func(a, b reference) int { return cmp.Compare(e.foreignKeyOrder[a.id()], e.foreignKeyOrder[b.id()]) })
+	defer unlock()
+	f := &foreignKeyMap{byChild: maps.Clone(stored.byChild), byParent: maps.Clone(stored.byParent)}
 	// An ALTER TABLE copy gets its keys only when it is renamed. Those keys come last, which matches the lock order of
 	// LockForDDL.
 	for path, entry := range e.tables {
 		for _, key := range entry.pendingForeignKeys {
 			if !entry.lags {
-				all = append(all, reference{path, key})
+				to := pathOf(key.Schema, key.Table)
+				f.byChild[path] = append(slices.Clip(f.byChild[path]), key)
+				f.byParent[to] = append(slices.Clip(f.byParent[to]), reference{table: path, key: key})
 			}
 		}
-	}
-	e.mu.Unlock()
-	for _, by := range all {
-		to := pathOf(by.key.Schema, by.key.Table)
-		f.byChild[by.table], f.byParent[to] = append(f.byChild[by.table], by.key), append(f.byParent[to], by)
 	}
 	e.foreignKeyCache.Store(f)
 	return f, nil
@@ -68,10 +65,12 @@ func (e *Engine) foreignKeys() (*foreignKeyMap, error) {
 
 // HasForeignKey reports whether a database has a foreign key of this name.
 func (e *Engine) HasForeignKey(schema, name string) (bool, error) {
-	all, unlatch, err := e.latchForeignKeys()
-	unlatch()
-	id := collation.FileName(schema) + "/" + name
-	return slices.ContainsFunc(all, func(r reference) bool { return strings.EqualFold(r.id(), id) }), err
+	stored, unlock, err := e.lockForeignKeys()
+	if err != nil {
+		return false, err
+	}
+	defer unlock()
+	return stored.names[foldCase(collation.FileName(schema)+"/"+name)] > 0, nil
 }
 
 // ReferencedBy returns the foreign keys of other tables that reference a table.
@@ -84,7 +83,7 @@ func (e *Engine) ReferencedBy(t *disk.Table) (refused []*disk.ForeignKeyError, e
 	for _, by := range all.byParent[path] {
 		if by.table != path {
 			schema, name, _ := strings.Cut(by.table, "/")
-			refused = append(refused, &disk.ForeignKeyError{Schema: collation.TableName(schema), Table: collation.TableName(name), Key: by.key, Parent: true})
+			refused = append(refused, &disk.ForeignKeyError{Schema: collation.TableName(schema), Table: collation.TableName(name), Key: cloneForeignKey(by.key), Parent: true})
 		}
 	}
 	return refused, nil
