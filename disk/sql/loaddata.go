@@ -246,8 +246,8 @@ func (f *clientFile) Read(p []byte) (int, error) {
 	for len(f.piece) == 0 {
 		var more bool
 		if f.piece, more = f.next(); !more {
-			if f.err == io.EOF { // the connection has ended, not the file
-				return 0, errno.New(errno.NetReadError)
+			if _, isSQL := errors.AsType[*errno.Error](f.err); f.err != nil && !isSQL {
+				return 0, errno.New(errno.NetReadError) // a socket's EOF is not the file's, and slaves stop at this code
 			}
 			return 0, firstError(f.err, io.EOF)
 		}
