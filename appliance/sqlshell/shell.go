@@ -61,10 +61,12 @@ func (s *Shell) Run(text io.Reader) error {
 func (s *Shell) LastLine() int { return s.lastLine }
 
 func (s *Shell) runLines(in *bufio.Reader) error {
+	inDump := false
 	for {
 		line, err := in.ReadString('\n')
 		if line != "" {
 			s.lineNumber++
+			inDump = isInDump(line, inDump)
 			if bare, ok := strings.CutSuffix(line, "\r\n"); ok { // as the mysql client does; dumps write \r as an escape
 				line = bare + "\n"
 			}
@@ -79,10 +81,22 @@ func (s *Shell) runLines(in *bufio.Reader) error {
 			return err
 		}
 	}
+	if inDump && s.Warnings != nil {
+		fmt.Fprintln(s.Warnings, `Warning: the dump may be cut off: it ends without the line "-- Dump completed"`)
+	}
 	if rest := s.parts.rest(); len(rest) > 0 {
 		return s.statement(rest, false)
 	}
 	return nil
+}
+
+// isInDump reports whether mysqldump's first comment has been read, but not its last. `before` is the result for the
+// previous line.
+func isInDump(line string, before bool) bool {
+	if strings.HasPrefix(line, "-- MySQL dump ") || strings.HasPrefix(line, "-- MariaDB dump ") {
+		return true
+	}
+	return before && !strings.HasPrefix(line, "-- Dump completed")
 }
 
 // line takes one line, and runs the statements that end in it.
