@@ -134,7 +134,12 @@ func (a *Applier) Apply(event []byte) error {
 		err = a.applyRotate(event)
 	case binlog.GTIDEvent, binlog.AnonymousGTIDEvent, binlog.TaggedGTIDEvent:
 		err = a.applyGTID(h, event)
-	case binlog.StopEvent, binlog.HeartbeatEvent, binlog.IgnorableEvent, binlog.RowsQueryEvent, binlog.TransactionContextEvent, binlog.ViewChangeEvent,
+		a.countSkipped(err)
+	case binlog.RowsQueryEvent:
+		if a.InGroup() {
+			a.countSkipped(nil)
+		}
+	case binlog.StopEvent, binlog.HeartbeatEvent, binlog.IgnorableEvent, binlog.TransactionContextEvent, binlog.ViewChangeEvent,
 		binlog.PreviousGTIDsEvent, binlog.AnnotateRowsEvent, binlog.CheckpointEvent, binlog.GTIDListEvent:
 	default:
 		err = a.applyCounted(h, event)
@@ -151,19 +156,23 @@ func (a *Applier) Apply(event []byte) error {
 	return err
 }
 
-// applyCounted applies or skips an event that sql_slave_skip_counter counts. Skipping stops only at the end of a group.
-func (a *Applier) applyCounted(h binlog.Header, event []byte) error {
+// applyCounted applies or skips an event of a group's content.
+func (a *Applier) applyCounted(h binlog.Header, event []byte) (err error) {
 	if a.executed {
 		a.inStatement = !a.boundary.IsEnd(event)
-		return nil
+	} else {
+		err = a.applyChange(h, event, a.options.Skip > 0)
 	}
-	skip := a.options.Skip > 0
-	err := a.applyChange(h, event, skip)
-	if skip && err == nil && (a.options.Skip > 1 || !a.InGroup()) {
+	a.countSkipped(err)
+	return err
+}
+
+// countSkipped lowers sql_slave_skip_counter after an event. Skipping stops only at the end of a group.
+func (a *Applier) countSkipped(err error) {
+	if err == nil && (a.options.Skip > 1 || a.options.Skip == 1 && !a.InGroup()) {
 		a.options.Skip--
 		a.mustCommit = true // a retry must not go back to this group
 	}
-	return err
 }
 
 func (a *Applier) applyChange(h binlog.Header, event []byte, skip bool) error {

@@ -98,13 +98,17 @@ func (s *Slave) ChangeMaster(o Settings) (warnings []*errno.Error, err error) {
 	if err != nil {
 		return nil, err
 	}
-	if at.master.LogPosition != s.applied.master.LogPosition {
+	received := at.master.LogPosition
+	if o.keepsRelayLog() && !o.movesMaster() {
+		received = s.master.received
+	}
+	if at.master.LogPosition != s.applied.master.LogPosition || at.relay != s.applied.relay {
 		if err := s.beginSeries(); err != nil {
 			return nil, err
 		}
 	}
 	s.update(func() {
-		s.master, s.applied, s.until = masterInfo{master, at.master.LogPosition}, at, Until{}
+		s.master, s.applied, s.until = masterInfo{master, received}, at, Until{}
 		s.heartbeats, s.sql.err = 0, nil
 		if at.master.File == "" {
 			s.applied.master.Offset = 0
@@ -116,21 +120,26 @@ func (s *Slave) ChangeMaster(o Settings) (warnings []*errno.Error, err error) {
 	return warnings, s.share(Threads{})
 }
 
-// movePosition returns the position that CHANGE MASTER specifies. It discards the relay log, unless the statement names
-// a position in it.
+func (o Settings) keepsRelayLog() bool { return o.hasAny("relay_log_file", "relay_log_pos") }
+
+func (o Settings) movesMaster() bool {
+	return o.hasAny("master_host", "master_port", "master_log_file", "master_log_pos")
+}
+
+// movePosition returns the applied position that CHANGE MASTER specifies. It discards the relay log, unless the
+// statement names a position in it.
 func (s *Slave) movePosition(o Settings) (at progress, err error) {
-	keepsRelayLog := o.hasAny("relay_log_file", "relay_log_pos")
 	switch at.master.LogPosition = s.master.received; {
-	case o.hasAny("master_host", "master_port"):
-		at.master.LogPosition = disk.LogPosition{}
-	case !keepsRelayLog && !o.hasAny("master_log_file", "master_log_pos"):
+	case !o.movesMaster():
 		at.master = s.applied.master
+	case o.hasAny("master_host", "master_port") && !o.hasAny("master_log_pos"):
+		at.master.LogPosition = disk.LogPosition{}
 	}
 	if o.hasAny("master_log_file") {
 		at.master.File = o.text("master_log_file")
 	}
 	at.master.Offset = max(cmp.Or(o.number("master_log_pos"), at.master.Offset), firstOffset)
-	if !keepsRelayLog {
+	if !o.keepsRelayLog() {
 		if err := s.discardRelayLog(); err != nil {
 			return at, s.fileError(err)
 		}

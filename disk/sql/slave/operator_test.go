@@ -1,0 +1,59 @@
+package slave_test
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/pandabeardb/panda/disk/binlog"
+	"github.com/pandabeardb/panda/disk/binlog/gtid"
+	"github.com/pandabeardb/panda/disk/dio/diotest"
+	"github.com/pandabeardb/panda/disk/personality"
+)
+
+func TestChangeMasterKeepsTheBacklog(t *testing.T) {
+	log, files := newMasterLog(20, 1000), diotest.New()
+	n := withBacklog(t, files, generatedLog{masterLog: log})
+	n.runTo(log.offsets[5+5*10])
+	applied := n.position()
+	n.run("STOP SLAVE")
+	n.run("CHANGE MASTER TO MASTER_PASSWORD='new', RELAY_LOG_FILE='%s', RELAY_LOG_POS=%d", n.status("Relay_Log_File"), n.status("Relay_Log_Pos"))
+	if n.position() != applied || n.status("Read_Master_Log_Pos") != log.end {
+		t.Errorf("applied %d and received %d, want %d and %d", n.position(), n.status("Read_Master_Log_Pos"), applied, log.end)
+	}
+	if err := recoverAndCatchUp(t, files.Crash(diotest.Tears(1)[2]), log); err != nil {
+		t.Errorf("after a crash: %v", err)
+	}
+	n.run("START SLAVE")
+	if err := n.catchUp(); err != nil {
+		t.Error(err)
+	}
+	n.run("STOP SLAVE; CHANGE MASTER TO MASTER_HOST='alias', MASTER_LOG_POS=%d", log.end)
+	if file := n.status("Master_Log_File"); file != logName {
+		t.Errorf("after a new host and offset, the file is %q", file)
+	}
+}
+
+func TestSkipCounterWithGTIDs(t *testing.T) {
+	for _, c := range []struct{ before, want string }{
+		{"SET GLOBAL sql_replica_skip_counter = 1", "2,3"},
+		{"SET GLOBAL sql_replica_skip_counter = 4", "2,3"},
+		{"SET GLOBAL sql_replica_skip_counter = 5", "3"},
+		{"SET gtid_next = '" + sourceUUID + ":1'; BEGIN; COMMIT; SET gtid_next = AUTOMATIC; SET GLOBAL sql_replica_skip_counter = 1", "2,3"},
+	} {
+		log := &masterLog{end: 4, personality: personality.MySQL84, logSettings: []string{"enforce_gtid_consistency", "ON", "gtid_mode", "ON", "log_slave_updates", "ON"}}
+		log.add(binlog.AppendFormat(nil, header, "5.5.9-log", 0))
+		for i := 1; i <= 3; i++ { // each transaction has four events
+			id, _ := gtid.ParseID(fmt.Sprint(sourceUUID, ":", i))
+			log.add(binlog.AppendGTID(nil, header, &binlog.GTID{ID: id}))
+			log.query("BEGIN")
+			log.query("INSERT INTO t VALUES (%d)", i)
+			log.add(binlog.AppendXID(nil, header, uint64(i)))
+		}
+		n := withBacklog(t, diotest.New(), generatedLog{masterLog: log})
+		n.run("CREATE DATABASE d; CREATE TABLE d.t (i INT); STOP SLAVE; %s", c.before)
+		n.runTo(log.end)
+		if have := n.run("SELECT GROUP_CONCAT(i) FROM d.t"); have != c.want {
+			t.Errorf("%s: rows %s, want %s; %v", c.before, have, c.want, n.status("Last_SQL_Error"))
+		}
+	}
+}
