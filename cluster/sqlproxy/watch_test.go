@@ -37,6 +37,8 @@ func TestEndsOfSessions(t *testing.T) {
 		{"lost interrupt", testLostInterruptIsRepeated},
 		{"kill during open", testKillDuringOpen},
 		{"kill of an orphan", testKillFindsAnOrphan},
+		{"kill of an idle orphan", testKilledIdleSessionRepeatsNothing},
+		{"interrupt at shutdown", testInterruptAtShutdownIsRepeated},
 		{"restart", testRestartedFrontLeavesNoSession}, // last, because node 3 then has no port
 	} {
 		t.Run(test.name, func(t *testing.T) {
@@ -252,6 +254,27 @@ func testKillDuringOpen(t *testing.T, c *testCluster, holder, observer *client) 
 	defer c.onConnect.Store(nil)
 	c.elect(sql.HomeShard, 1)
 	holder.expect("UPDATE d.t SET v = 2 -> error 1317\nSELECT v FROM d.t -> 0")
+}
+
+func testInterruptAtShutdownIsRepeated(t *testing.T, c *testCluster, holder, observer *client) {
+	result := holder.begin(t.Context(), "SELECT SLEEP(20)", observer, "User sleep")
+	c.fronts[3].stopping.Store(true) // as if the interrupt of Front.Interrupt had overtaken the request
+	defer c.fronts[3].stopping.Store(false)
+	if got := <-result; got != "1" {
+		t.Errorf("SLEEP returned %s", got)
+	}
+}
+
+func testKilledIdleSessionRepeatsNothing(t *testing.T, c *testCluster, _, _ *client) {
+	id, hosted := c.openUnnumbered(t).key.id, c.fronts[1].allHosted()
+	if err := c.fronts[1].killHosted(sql.Kill{ID: id, Super: true}); err != nil {
+		t.Fatal(err)
+	}
+	for _, h := range hosted {
+		if h.key.id == id && h.do(&request{op: opRun, text: []byte("DO 1")}, nil).outcome != unknown {
+			t.Error("the front may repeat the command in a new session")
+		}
+	}
 }
 
 func testKillFindsAnOrphan(t *testing.T, c *testCluster, _, observer *client) {
