@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -45,13 +46,35 @@ type backups struct {
 	listener net.Listener                    // nil if the service is not listening
 
 	removed atomic.Bool // see backup.Cluster.Removed
-	member  atomic.Bool // noteMembership was last called with true
+
+	membershipMu sync.Mutex // guards the following fields, and changes of `removed`
+	member       bool       // recordMembership was last called with true
+	exiting      bool       // between the removal and the state without a table
 }
 
-// noteMembership is called with true for each of a cluster's tables, and with false when the node is removed.
-func (n *Node) noteMembership(member bool) {
+// noteRemoval is called when the cluster has removed the node.
+func (n *Node) noteRemoval() {
+	n.backups.membershipMu.Lock()
+	defer n.backups.membershipMu.Unlock()
+	n.backups.exiting = true
+	n.recordMembership(false)
+}
+
+// noteClusterState is called for each of a cluster's states. Some may still arrive after the removal.
+func (n *Node) noteClusterState(hasTable bool) {
+	b := &n.backups
+	b.membershipMu.Lock()
+	defer b.membershipMu.Unlock()
+	if !hasTable {
+		b.exiting = false
+	} else if !b.exiting && !b.member {
+		n.recordMembership(true)
+	}
+}
+
+func (n *Node) recordMembership(member bool) {
 	n.backups.removed.Store(!member)
-	if was := n.backups.member.Swap(member); was && member || !n.config.Persist.On() {
+	if n.backups.member = member; !n.config.Persist.On() {
 		return
 	}
 	if err := backup.NoteRemoved(n.config.Persist.Folder, !member); err != nil {

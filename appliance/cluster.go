@@ -103,7 +103,7 @@ func (n *Node) openCluster() error {
 			if f := p.forward.Load(); f != nil {
 				f.Forget(id)
 			}
-		}, Opened: n.openReplica, Removed: func() { p.replica.Removed(); n.noteMembership(false) }, Databases: n.store.Databases, CheckKeys: n.checkClusterKeys, Backup: n.backups.serveMember, Peering: peering, Log: n.log,
+		}, Opened: n.openReplica, Removed: func() { p.replica.Removed(); n.noteRemoval() }, Databases: n.store.Databases, CheckKeys: n.checkClusterKeys, Backup: n.backups.serveMember, Peering: peering, Log: n.log,
 	})
 	if err != nil {
 		return fmt.Errorf("cluster: %w", err)
@@ -234,9 +234,7 @@ func (n *Node) openReplica(m *member.Node) func(*topology.State) func() {
 		then := p.replica.Follow(s)
 		return func() {
 			then()
-			if s.Table != nil {
-				n.noteMembership(true)
-			}
+			n.noteClusterState(s.Table != nil)
 			if server := p.subscribers.Load(); server != nil {
 				server.SlotsChanged()
 			}
