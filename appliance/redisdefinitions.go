@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/pandabeardb/panda/appliance/backup"
 	"github.com/pandabeardb/panda/cluster/member"
 	"github.com/pandabeardb/panda/cluster/route"
 	"github.com/pandabeardb/panda/cluster/topology"
@@ -117,8 +118,12 @@ func (p *redisPart) loadEverywhere(ctx context.Context, texts [][]byte) error {
 	}
 	for began := time.Now(); ; time.Sleep(sharingRetry) {
 		err := p.exchangeDefinitions(ctx, definitions{Libraries: restored}, p.liveOthers())
-		if !mayPass(err) || ctx.Err() != nil || time.Since(began) > sharingMax {
+		if !mayPass(err) || ctx.Err() != nil {
 			return err
+		}
+		if time.Since(began) > sharingMax { // without a majority, a dead node is never marked as down
+			p.requestFunctionSync()
+			return fmt.Errorf("%w: %w", backup.ErrUnshared, err)
 		}
 	}
 }

@@ -96,12 +96,50 @@ func (l *listing) periods(part string) (list []Period) {
 	return list
 }
 
+// covers reports whether some era has time t for every slot.
+func (l *listing) covers(part string, t time.Time) bool {
+	for _, e := range l.eras() {
+		if e.choose(part, t) != nil {
+			return true
+		}
+	}
+	return false
+}
+
+// end returns the latest time that the newest era covers, or zero.
+func (l *listing) end(part string) time.Time {
+	if periods := l.allPeriods(part); len(periods) > 0 {
+		return periods[len(periods)-1].Through
+	}
+	return time.Time{}
+}
+
+const unconfirmedKeys = "no majority of the voters confirmed who owned the keys, so the archive may lack another node's writes"
+
+// findUnconfirmed returns the reason why a restore to time t needs unconfirmed entries, or "". A zero t is as in find.
+func (l *listing) findUnconfirmed(part string, t time.Time) string {
+	wide := l.withUnconfirmed()
+	switch end := l.end(part); {
+	case !t.IsZero() && !l.covers(part, t) && wide.covers(part, t), t.IsZero() && end.IsZero() && !wide.end(part).IsZero():
+		return unconfirmedKeys
+	case t.IsZero() && !wide.end(part).Equal(end) && slices.ContainsFunc(l.all, func(s *series) bool { return s.hasUnconfirmedChanges(end) }):
+		return fmt.Sprintf("after %s, %s; an --until up to that time avoids this", formatTime(end), unconfirmedKeys)
+	}
+	return ""
+}
+
 // find returns the series of a part that cover time t. A zero t means the latest possible time. find returns no series
 // if the archive does not have the part.
 func (r *restorer) find(a *Archive, part string, t time.Time) (map[*series][]uint16, time.Time, error) {
 	l, err := listWhole(a.Dir, part)
 	if err != nil || !a.has(part) {
 		return nil, t, err
+	}
+	if reason := l.findUnconfirmed(part, t); reason != "" {
+		if err := r.inexact(reason); err != nil {
+			return nil, t, err
+		}
+		l = *l.withUnconfirmed()
 	}
 	var periods []Period
 	for _, e := range slices.Backward(l.eras()) {

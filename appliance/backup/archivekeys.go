@@ -87,6 +87,7 @@ type changesWriter struct {
 	job       *job
 	from      time.Time
 	through   time.Time // the Through time of the last journal entry
+	reached   time.Time // the time of the last journal entry, confirmed or not
 	file      *os.File  // nil until the first frame
 	out       *bufio.Writer
 	extent    extent
@@ -115,39 +116,42 @@ func (w *changesWriter) add(kind byte, payload []byte) (err error) {
 // follows each failure.
 const confirmWaitMax = time.Second
 
-// commitIfOwner commits once the voters have confirmed that the job's node still has its slots, because an owner that is
-// cut off does not know that it was replaced. Without an answer, a later commit covers the changes.
+var errUnconfirmed = errors.New("no majority of the voters confirms who owns the keys, so a restore of the latest changes needs --allow-inexact; see panda cluster status")
+
+// commitIfOwner asks the voters whether the job's node still has its slots, because an owner that is cut off does not
+// know that it was replaced. Without an answer, it commits the changes as unconfirmed.
 func (w *changesWriter) commitIfOwner(ctx context.Context, through time.Time) error {
-	j, s := w.job, w.job.archiver.service
-	if time.Now().Before(w.confirmAt) {
-		return nil
+	j, s, confirmed := w.job, w.job.archiver.service, false
+	if !time.Now().Before(w.confirmAt) {
+		ctx, cancel := context.WithTimeout(ctx, confirmWaitMax)
+		defer cancel()
+		if confirmed = s.refreshTable(ctx, j.node); !confirmed {
+			w.confirmAt = time.Now().Add(confirmWaitMax)
+		}
 	}
-	ctx, cancel := context.WithTimeout(ctx, confirmWaitMax)
-	defer cancel()
-	if !s.refreshTable(ctx) {
-		w.confirmAt = time.Now().Add(confirmWaitMax)
-		j.noteFailure(errors.New("no majority of the voters confirms who owns the keys; see panda cluster status"))
-		return nil
-	}
-	if t := s.table(); t != nil && slices.ContainsFunc(j.slots, func(slot uint16) bool { return t.Owner(slot) != j.node }) {
+	t := s.table()
+	if t != nil && slices.ContainsFunc(j.slots, func(slot uint16) bool { return t.Owner(slot) != j.node }) {
 		return errors.New("its slots have another owner")
 	}
-	return w.commit(through)
+	return w.commit(through, confirmed && (t != nil || j.node == 0))
 }
 
-func (w *changesWriter) commit(through time.Time) error {
+func (w *changesWriter) commit(through time.Time, confirmed bool) error {
 	if w.from.IsZero() {
 		return errProtocol
 	}
-	if through.Before(w.through.Add(-clockStepMin)) { // the times come from the clock of the node that owns the keys
+	if through.Before(w.reached.Add(-clockStepMin)) { // the times come from the clock of the node that owns the keys
 		w.job.archiver.clock.endEra(w.job.era)
 	}
-	w.through = through
+	w.reached = through
 	err := cmp.Or(w.job.checkClock(), w.out.Flush())
 	if err == nil {
 		err = checkNotLost(w.file.Name(), w.extent.Size)
 	}
 	e := &entry{At: time.Now(), Through: through}
+	if !confirmed {
+		e.Through, e.Unconfirmed = w.through, through
+	}
 	if err == nil && w.extent.Size > w.committed {
 		e.Files, err = []extent{w.extent}, w.file.Sync()
 	}
@@ -157,11 +161,15 @@ func (w *changesWriter) commit(through time.Time) error {
 	if err == nil {
 		err = w.journal.add(e)
 	}
-	if err == nil {
-		w.committed = w.extent.Size
-		w.job.progress(w.from, through, nil)
+	if err != nil {
+		return err
 	}
-	return err
+	if w.committed, w.through = w.extent.Size, e.Through; confirmed {
+		w.job.progress(w.from, through, nil)
+	} else {
+		w.job.noteUnconfirmed()
+	}
+	return nil
 }
 
 // close closes the files. It removes the series if the series has no journal entry.

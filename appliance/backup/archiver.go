@@ -126,11 +126,11 @@ func (j *job) progress(from, through time.Time, failure error) {
 	j.from, j.through, j.failure = from, through, failure
 }
 
-// noteFailure is like progress, for an attempt that has not extended the series.
-func (j *job) noteFailure(failure error) {
+// noteUnconfirmed is like progress, for an entry that the voters have not confirmed.
+func (j *job) noteUnconfirmed() {
 	j.archiver.mu.Lock()
 	defer j.archiver.mu.Unlock()
-	j.failure = failure
+	j.failure = errUnconfirmed
 }
 
 // hurry requests a new copy ahead of schedule, and reports whether the request was granted.
@@ -153,7 +153,7 @@ func (j *job) end() {
 	if !j.finishing {
 		j.finishing = true
 		close(j.finish)
-		if !j.isLive() {
+		if !j.isLive() && j.failure != errUnconfirmed {
 			j.cancel()
 		}
 		time.AfterFunc(finishWaitMax, j.cancel)

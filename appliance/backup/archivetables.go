@@ -118,7 +118,7 @@ func (a *tableArchiver) begin(ctx context.Context, j *job) (*tableSeries, error)
 	if err := markUnfinished(s.dir); err != nil {
 		return nil, err
 	}
-	m, err := Take(ctx, a.dial, s.dir, Parts{Tables: true}, new(Progress), func(text string) { a.service.Log.Warn("[archive] " + text) })
+	m, err := take(ctx, a.dial, s.dir, Parts{Tables: true}, false, new(Progress), func(text string) { a.service.Log.Warn("[archive] " + text) })
 	if err != nil {
 		return nil, errors.Join(err, removeUnfinished(s.dir))
 	}

@@ -209,7 +209,7 @@ func checkDamageIsRefused(t *testing.T, dir string) {
 		{"mysql/bank/account.frm", nil, "account.frm is missing"},
 		{"BACKUP", flip, "BACKUP is damaged"},
 		{"BACKUP", nil, "is an incomplete backup"},
-		{"BACKUP", func(b []byte) []byte { return bytes.Replace(b, []byte("version 1"), []byte("version 3"), 1) }, "has the format version 3"},
+		{"BACKUP", func(b []byte) []byte { return bytes.Replace(b, []byte("version 1"), []byte("version 4"), 1) }, "has the format version 4"},
 	} {
 		name, target := filepath.Join(dir, c.file), dir+"-refused"
 		intact, err := os.ReadFile(name)

@@ -51,7 +51,8 @@
 //  3. Writers never wait for the client. If it falls too far behind, the backup fails.
 //  4. A node's own tables are served only to the local socket. Other members get only the cluster's shards.
 //  5. A backup fails if one of the slots changes its owner meanwhile. The voters confirm the owners after the cut, and
-//     before each entry of a series of keys. Without their answer, a backup is marked and the entry is not written.
+//     before each entry of a series of keys. Without their answer, the backup or the entry is marked as unconfirmed.
+//     A later confirmed entry also confirms the earlier ones of its series.
 //  6. A directory without JOURNAL is marked as unfinished, or is damaged. An entry is written only after its data is
 //     durable.
 //  7. A series ends only when a newer series has taken over, or when its own log cannot be continued.

@@ -150,6 +150,8 @@ func (t *target) finish(r *Restored) error {
 	}
 	var done report
 	err := t.in.readMessage(&done)
-	r.Evicted += done.Evicted
+	if r.Evicted += done.Evicted; done.Note != "" {
+		r.Warnings = append(r.Warnings, "WARNING: "+done.Note)
+	}
 	return t.wrap(err)
 }

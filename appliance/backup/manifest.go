@@ -24,9 +24,9 @@ import (
 	"github.com/pandabeardb/panda/internal/durable"
 )
 
-// FormatVersion is the newest version that Open reads. Take writes this version only for a backup with a Layout,
-// because a reader of version 1 would silently omit the spread shards.
-const FormatVersion = 2
+// FormatVersion is the newest version that Open reads. Take writes the oldest version whose readers cannot misuse the
+// backup: a reader of version 1 would omit the spread shards, and one of version 2 would restore outdated data as exact.
+const FormatVersion = 3
 
 const (
 	manifestName   = "BACKUP"
@@ -87,6 +87,27 @@ func (k *Keys) doubt() string {
 	return ""
 }
 
+// tablesDoubt returns the reason why the tables may be outdated, or "".
+func (m *Manifest) tablesDoubt() string {
+	for _, s := range m.allShards() {
+		if s.Stale {
+			return fmt.Sprintf("the replica of shard %d could not catch up with a majority during the backup, so the backup may lack commits", s.Shard)
+		}
+	}
+	return ""
+}
+
+// Warnings describes the parts of the backup that may be outdated.
+func (m *Manifest) Warnings() (list []string) {
+	if reason := m.Keys.doubt(); reason != "" {
+		list = append(list, "WARNING: "+reason+". A restore of its keys needs --allow-inexact")
+	}
+	if reason := m.tablesDoubt(); reason != "" {
+		list = append(list, "WARNING: "+reason+". A restore of its tables needs --allow-inexact")
+	}
+	return list
+}
+
 // Tables describes the MySQL data directory of a backup.
 type Tables struct {
 	mysqld.SnapshotState
@@ -133,10 +154,13 @@ func (m *Manifest) ShardFiles() (list []File) {
 }
 
 func (m *Manifest) version() int {
-	if m.Layout == nil {
-		return 1
+	switch {
+	case len(m.Warnings()) > 0:
+		return FormatVersion
+	case m.Layout != nil:
+		return 2
 	}
-	return FormatVersion
+	return 1
 }
 
 // Size returns the total size of files.

@@ -43,6 +43,9 @@ type request struct {
 	Shard     int          `json:"shard,omitempty"`     // the shard whose tables are requested
 	Functions [][]byte     `json:"functions,omitempty"` // Redis's libraries, to restore
 
+	// AllowStale means that the client accepts, and records, mysqld.SnapshotState.Stale.
+	AllowStale bool `json:"allow_stale,omitempty"`
+
 	// Since is the time at which the archive of the keys ends. If it is set, the node sends its snapshot and log
 	// instead of a scan.
 	Since time.Time `json:"since,omitzero"`

@@ -2,6 +2,7 @@ package backup
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"time"
@@ -29,8 +30,11 @@ func (s *Service) receive(ctx context.Context, q *request, in *frameReader, out 
 			return err
 		}
 	}
+	done := report{Done: true}
 	if len(q.Functions) > 0 && k.LoadFunctions != nil {
-		if err := k.LoadFunctions(ctx, q.Functions); err != nil {
+		if err := k.LoadFunctions(ctx, q.Functions); errors.Is(err, ErrUnshared) {
+			done.Note = err.Error()
+		} else if err != nil {
 			return fmt.Errorf("functions: %w", err)
 		}
 	}
@@ -43,7 +47,8 @@ func (s *Service) receive(ctx context.Context, q *request, in *frameReader, out 
 	if err := s.checkOwned(q.Slots); err != nil { // the barrier also passes the changes that a former owner has lost
 		return err
 	}
-	return writeMessage(out, report{Done: true, Evicted: k.Store.Stats().Evictions - evictions})
+	done.Evicted = k.Store.Stats().Evictions - evictions
+	return writeMessage(out, done)
 }
 
 type receiver struct {

@@ -126,6 +126,9 @@ func (b *Backup) Restore(ctx context.Context, to Destination, p *Progress) (_ Re
 	if reason := b.Keys.doubt(); err == nil && keys && reason != "" {
 		err = r.inexact(reason)
 	}
+	if reason := b.tablesDoubt(); err == nil && tables && reason != "" {
+		err = r.inexact(reason)
+	}
 	if err == nil && to.Replay != nil {
 		logs, err = r.findLogs(b)
 	}

@@ -30,7 +30,7 @@ func (r *restorer) readUpTo(s *series, t time.Time, visit func(*entry)) (files m
 	_, err = s.eachEntry(func(e *entry) bool {
 		e.addTo(files)
 		visit(e)
-		reached = !e.Through.Before(t)
+		reached = !later(e.Through, e.Unconfirmed).Before(t)
 		return !reached
 	})
 	if err == nil && !reached {

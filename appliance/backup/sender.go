@@ -114,7 +114,7 @@ func awaitCut(in *frameReader, gone func()) <-chan struct{} {
 
 func (s *sender) scan(ctx context.Context) error {
 	s.table = s.service.table()
-	if err := s.service.checkOwned(s.request.Slots); err != nil {
+	if err := s.service.checkSource(s.request.Slots); err != nil {
 		return err
 	}
 	keys := s.service.Keys
@@ -164,7 +164,7 @@ func (s *sender) sendChanges() error {
 		return nil
 	}
 	if t := s.service.table(); t != s.table {
-		if err := s.service.checkOwned(s.request.Slots); err != nil {
+		if err := s.service.checkSource(s.request.Slots); err != nil {
 			return err
 		}
 		s.table = t
@@ -218,7 +218,7 @@ func (s *sender) freeze(ctx context.Context) (m moment, err error) {
 		return m, writeMessage(s.out, report{Frozen: true})
 	}
 	noted := false
-	m.snapshot, err = s.service.Tables.Snapshot(ctx, s.request.Shard, mark, func() error {
+	m.snapshot, err = s.service.Tables.Snapshot(ctx, s.request.Shard, s.request.AllowStale, mark, func() error {
 		if !noted {
 			noted = true
 			return writeMessage(s.out, report{Note: "waiting for a long write statement or LOCK TABLES to end"})
@@ -281,8 +281,8 @@ func (s *sender) finishKeys(ctx context.Context, m *moment) error {
 			return errTooSlow
 		}
 		if records == nil || group > m.group {
-			s.queue, m.Unconfirmed = nil, !s.service.refreshTable(ctx)
-			return s.service.checkOwned(s.request.Slots)
+			s.queue, m.Unconfirmed = nil, !s.service.refreshTable(ctx, s.request.Node)
+			return s.service.checkSource(s.request.Slots)
 		}
 		if err := s.sendRecords(frameChanges, records); err != nil {
 			return err

@@ -138,7 +138,7 @@ func (s *sender) sendThrough(ctx context.Context, states *stateWatch) error {
 		err = s.sendOpenGroup(ctx)
 	}
 	if err == nil {
-		err = s.service.checkOwned(s.request.Slots)
+		err = s.service.checkSource(s.request.Slots)
 	}
 	if err != nil {
 		return err

@@ -53,6 +53,9 @@ type series struct {
 	seriesHead
 	through time.Time // the series can be restored to any time between `From` and `through`
 	sampled time.Time // the time of the first complete entry, if that is more than unsampledMax after From
+	// unconfirmed is entry.Unconfirmed of the last entry. The times between `through` and this one can be restored only
+	// inexactly.
+	unconfirmed time.Time
 }
 
 // seriesHead is the first line of a journal.
@@ -70,6 +73,10 @@ type entry struct {
 	At      time.Time `json:"at"`      // everything in the files up to this entry happened at or before this time
 	Through time.Time `json:"through"` // the files contain everything that happened before this time
 	Files   []extent  `json:"files,omitempty"`
+	// Unconfirmed is set if a cluster's voters have not confirmed the owner of the keys. The files then contain that
+	// node's changes before this time, and Through repeats the previous entry's, so a reader that ignores this field
+	// uses only confirmed times.
+	Unconfirmed time.Time `json:"unconfirmed,omitzero"`
 	// Events has, for each shard, the scheduled events whose state has changed since the previous entry.
 	Events map[int][]sql.EventState `json:"events,omitempty"`
 }
@@ -255,9 +262,9 @@ func openSeries(dir string) (*series, error) {
 	if err := cmp.Or(json.Unmarshal(lines[0], &s.seriesHead), json.Unmarshal(lines[len(lines)-1], &last)); err != nil {
 		return nil, fmt.Errorf("the journal of %s: %w", dir, err)
 	}
-	s.through = last.Through
+	s.through, s.unconfirmed = last.Through, last.Unconfirmed
 	var first entry
-	for i := 1; i < len(lines) && first.Through.IsZero(); i++ {
+	for i := 1; i < len(lines) && first.Through.IsZero() && first.Unconfirmed.IsZero(); i++ {
 		json.Unmarshal(lines[i], &first) // eachEntry reports any error
 	}
 	if first.At.Sub(s.From) > unsampledMax {
@@ -282,6 +289,18 @@ func (s *series) eachEntry(visit func(*entry) bool) (*journal, error) {
 		}
 	}
 	return j, err
+}
+
+// hasUnconfirmedChanges reports whether the unconfirmed entries after time t add any data.
+func (s *series) hasUnconfirmedChanges(t time.Time) (found bool) {
+	if !s.unconfirmed.After(t) {
+		return false
+	}
+	_, err := s.eachEntry(func(e *entry) bool {
+		found = e.Unconfirmed.After(t) && len(e.Files) > 0
+		return !found
+	})
+	return found || err != nil
 }
 
 // A listing holds all series of one part of an archive.
@@ -317,6 +336,18 @@ func listSeries(archive, part string) (l listing, err error) {
 	return l, err
 }
 
+// withUnconfirmed returns a listing in which each series also covers its unconfirmed times.
+func (l *listing) withUnconfirmed() *listing {
+	wide := &listing{all: slices.Clone(l.all), damage: l.damage}
+	for i, s := range l.all {
+		if s.unconfirmed.After(s.through) {
+			wide.all[i] = new(*s)
+			wide.all[i].through = s.unconfirmed
+		}
+	}
+	return wide
+}
+
 // expired returns the series that are not needed to restore any time within the retention period (`keep`). It always
 // retains the last state before that period, so that a long outage does not empty the archive. It also retains the
 // given number of newest copies, regardless of the clock.
@@ -336,7 +367,7 @@ func (l *listing) expired(part string, now time.Time, keep time.Duration, copies
 	}
 	endedEra := 0 // the series of earlier eras are older, whatever their times say
 	for _, s := range slices.Backward(l.all) {
-		if s.through.Before(horizon) && s.From.Before(horizon) && s.Era.Number >= endedEra {
+		if later(s.through, s.unconfirmed).Before(horizon) && s.From.Before(horizon) && s.Era.Number >= endedEra {
 			old, endedEra = append(old, s), s.Era.Number
 		} else if s.Era.Number < endedEra {
 			old = append(old, s)

@@ -32,6 +32,11 @@ const (
 	stallTimeout = 5 * time.Minute
 )
 
+var errRemoved = errors.New("the node has left its cluster, and has none of its keys; back up and archive the cluster on one of its members")
+
+// ErrUnshared is wrapped by an error of Keyspace.LoadFunctions that does not fail the restore.
+var ErrUnshared = errors.New("a node has not received the functions, and fetches them when it restarts or the cluster changes")
+
 // A Service is a node's side of backups and restores. Its exported fields are set before its first use.
 type Service struct {
 	Release string
@@ -51,7 +56,7 @@ type Service struct {
 
 // A TableSource is a mysqld.Server or a mysqld.Service.
 type TableSource interface {
-	Snapshot(ctx context.Context, shard int, whileLocked func(), waiting func() error) (*mysqld.Snapshot, error)
+	Snapshot(ctx context.Context, shard int, allowStale bool, whileLocked func(), waiting func() error) (*mysqld.Snapshot, error)
 	DataDir() string
 	HasUserTables() bool
 }
@@ -150,8 +155,8 @@ func (s *Service) perform(ctx context.Context, q *request, local bool, in *frame
 		return errors.New("the node's tables are not available here")
 	case len(q.Slots) > 0 && s.Keys == nil:
 		return errors.New("the node has no keys")
-	case len(q.Slots) > 0 && q.Op != opRestore && s.Cluster != nil && s.Cluster.Removed():
-		return errors.New("the node has left its cluster, and has none of its keys; back up and archive the cluster on one of its members")
+	case len(q.Slots) > 0 && q.Op != opRestore && s.isRemoved():
+		return errRemoved
 	case q.Op == opBinlog && q.Tables && s.TailLog != nil:
 		return s.sendBinlog(ctx, q, in, out)
 	case q.Op == opKeyLog && len(q.Slots) > 0:
@@ -280,10 +285,24 @@ func (s *Service) checkOwned(slots []uint16) error {
 	return nil
 }
 
+func (s *Service) isRemoved() bool { return s.Cluster != nil && s.Cluster.Removed() }
+
+// checkSource is checkOwned for an operation that reads keys.
+func (s *Service) checkSource(slots []uint16) error {
+	err := s.checkOwned(slots)
+	if s.isRemoved() { // read after the table, because the flag is set before the table is dropped
+		return errRemoved
+	}
+	return err
+}
+
 // refreshTable reports whether the node's table is current. If not, other nodes may have taken over slots that the
-// table does not show.
-func (s *Service) refreshTable(ctx context.Context) bool {
-	return s.table() == nil || s.Cluster.Refresh(ctx) == nil
+// table does not show. `owner` is the node whose keys are being read, or 0 if the operation began outside a cluster.
+func (s *Service) refreshTable(ctx context.Context, owner route.NodeID) bool {
+	if s.table() == nil {
+		return owner == 0 // a node that has left can ask nobody
+	}
+	return s.Cluster.Refresh(ctx) == nil
 }
 
 func (s *Service) servesShards() bool { return s.Cluster != nil && s.Cluster.ServesTables() }

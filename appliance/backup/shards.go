@@ -62,7 +62,7 @@ func planShards(local *description, copied []ShardTables) (sources []*source, er
 // receiveShards copies one shard after the other, and adds them to the manifest.
 func (t *taker) receiveShards(ctx context.Context, dial Dialer, sources []*source, layout *topology.Layout, m *Manifest) error {
 	for _, s := range sources {
-		one := &taker{dir: t.dir, progress: t.progress, note: t.note, frozen: make(chan struct{})}
+		one := &taker{dir: t.dir, progress: t.progress, note: t.note, stale: t.stale, frozen: make(chan struct{})}
 		if err := one.receiveAll(ctx, dial, []*source{s}); err != nil {
 			return fmt.Errorf("shard %d: %w", s.request.Shard, err)
 		}

@@ -25,6 +25,7 @@ type taker struct {
 	dir      string
 	progress *Progress
 	note     func(string)
+	stale    bool           // as request.AllowStale
 	scanning sync.WaitGroup // the nodes that have not finished their scans
 	frozen   chan struct{}  // closed when the tables are frozen, or at once without tables
 }
@@ -41,7 +42,12 @@ type source struct {
 
 // Take writes a backup of the dialled node, and of the keys and shards of its whole cluster, into dir, which must be
 // new or empty. After an error Take removes everything that it wrote.
-func Take(ctx context.Context, dial Dialer, dir string, parts Parts, p *Progress, note func(string)) (m *Manifest, err error) {
+func Take(ctx context.Context, dial Dialer, dir string, parts Parts, p *Progress, note func(string)) (*Manifest, error) {
+	return take(ctx, dial, dir, parts, true, p, note)
+}
+
+// take is like Take. Unless allowStale is set, it fails if a shard has no majority.
+func take(ctx context.Context, dial Dialer, dir string, parts Parts, allowStale bool, p *Progress, note func(string)) (m *Manifest, err error) {
 	local, err := dial.describe(ctx, 0)
 	if err != nil {
 		return nil, err
@@ -61,7 +67,7 @@ func Take(ctx context.Context, dial Dialer, dir string, parts Parts, p *Progress
 	if err != nil {
 		return nil, err
 	}
-	t := &taker{dir: dir, progress: p, note: note, frozen: make(chan struct{})}
+	t := &taker{dir: dir, progress: p, note: note, stale: allowStale, frozen: make(chan struct{})}
 	if m = (&Manifest{Release: local.Release}); len(sources) > 0 {
 		if err = t.receiveAll(ctx, dial, sources); err == nil {
 			m = manifestOf(local, sources)
@@ -80,8 +86,8 @@ func Take(ctx context.Context, dial Dialer, dir string, parts Parts, p *Progress
 	if err != nil {
 		return nil, errors.Join(cmp.Or(ctx.Err(), err), undo())
 	}
-	if reason := m.Keys.doubt(); reason != "" {
-		note("WARNING: " + reason + ". A restore of its keys needs --allow-inexact")
+	for _, warning := range m.Warnings() {
+		note(warning)
 	}
 	return m, nil
 }
@@ -114,7 +120,9 @@ func plan(ctx context.Context, dial Dialer, local *description, parts Parts, not
 			return nil, errors.New("some slots have no owner; see panda cluster status")
 		}
 		d, err := dial.describe(ctx, id)
-		if err != nil {
+		if err != nil && parts.Tables && hasHome {
+			return nil, fmt.Errorf("%w; --only tables does not need that node's keys", err)
+		} else if err != nil {
 			return nil, err
 		}
 		if d.UserTables && parts.Tables {
@@ -190,6 +198,7 @@ func (t *taker) receiveAll(ctx context.Context, dial Dialer, sources []*source) 
 	return inParallel(sources, abort, func(s *source) (err error) {
 		scanned := sync.OnceFunc(t.scanning.Done)
 		defer scanned()
+		s.request.AllowStale = t.stale
 		if s.call, err = dial.call(ctx, s.request); err != nil {
 			return err
 		}

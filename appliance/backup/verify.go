@@ -31,7 +31,7 @@ func (a *Archive) Verify(ctx context.Context, p *Progress) (f Findings, err erro
 	parts := slices.DeleteFunc([]string{keysPart, tablesPart}, func(part string) bool { return !a.has(part) })
 	for _, part := range parts {
 		l, failed := listWhole(a.Dir, part)
-		periods := l.allPeriods(part)
+		periods := l.withUnconfirmed().allPeriods(part)
 		if failed = cmp.Or(failed, l.damage, l.findLoss(part)); failed == nil && len(periods) == 0 {
 			failed = fmt.Errorf("the archive has no complete copy of the %s", part)
 		} else if failed == nil {
@@ -98,7 +98,8 @@ func (r reach) compare(other reach) int {
 // gaps returns the gaps in a part's span: the times that restorer.find refuses, or to which the chosen series cannot be
 // restored exactly. The argument `end` is the end of the whole archive.
 func (l *listing) gaps(part string, doubts map[*series][]Gap, end time.Time) []Gap {
-	periods, eras := l.allPeriods(part), l.eras()
+	wide := l.withUnconfirmed()
+	periods, eras := wide.allPeriods(part), l.eras()
 	span := periods[0]
 	for _, p := range periods {
 		span.From, span.Through = earlier(span.From, p.From), later(span.Through, p.Through)
@@ -108,7 +109,7 @@ func (l *listing) gaps(part string, doubts map[*series][]Gap, end time.Time) []G
 	}
 	times := []time.Time{span.Through}
 	for _, s := range l.all {
-		times = append(times, s.From, s.through, s.sampled, s.Era.Began)
+		times = append(times, s.From, s.through, s.unconfirmed, s.sampled, s.Era.Began)
 		for _, d := range doubts[s] {
 			times = append(times, d.From, d.Through)
 		}
@@ -123,6 +124,9 @@ func (l *listing) gaps(part string, doubts map[*series][]Gap, end time.Time) []G
 				}
 				return ""
 			}
+		}
+		if wide.covers(part, t) {
+			return unconfirmedKeys + needsInexact
 		}
 		return "their log has a gap"
 	})

@@ -33,8 +33,8 @@ needs no node. For an archive, it also prints the time ranges that can be restor
 gaps between them. To do so, it replays a statement-based binary log on a copy of the tables
 in $TMPDIR or /var/tmp.
 
-Exit code: 0 done, 1 failed or damaged, 2 the archive is undamaged but has gaps,
-64 wrong arguments, 130 interrupted.`
+Exit code: 0 done, 1 failed or damaged, 2 --verify has found no damage, but the archive has
+gaps or the backup may be outdated, 64 wrong arguments, 130 interrupted.`
 
 const exitGaps = 2
 
@@ -140,9 +140,7 @@ func takeBackup(ctx context.Context, node *nodeChoice, dir string, parts backup.
 
 func runVerify(c *cobra.Command, stderr io.Writer, dir string) int {
 	if !isArchive(dir) {
-		return runWithProgress(c, stderr, "the backup is not usable", func(ctx context.Context, p *backup.Progress, _ func(string)) (string, error) {
-			return verifyBackup(ctx, dir, p)
-		})
+		return verifyBackup(c, stderr, dir)
 	}
 	var found backup.Findings
 	code := runWithProgress(c, stderr, "the archive is not intact", func(ctx context.Context, p *backup.Progress, _ func(string)) (string, error) {
@@ -161,15 +159,25 @@ func runVerify(c *cobra.Command, stderr io.Writer, dir string) int {
 	return code
 }
 
-func verifyBackup(ctx context.Context, dir string, p *backup.Progress) (string, error) {
-	b, err := backup.Open(dir)
-	if err == nil {
-		err = b.Verify(ctx, p)
+func verifyBackup(c *cobra.Command, stderr io.Writer, dir string) int {
+	var warnings []string
+	code := runWithProgress(c, stderr, "the backup is not usable", func(ctx context.Context, p *backup.Progress, _ func(string)) (string, error) {
+		b, err := backup.Open(dir)
+		if err == nil {
+			err = b.Verify(ctx, p)
+		}
+		if err != nil {
+			return "", err
+		}
+		if warnings = b.Warnings(); len(warnings) > 0 {
+			return fmt.Sprintf("%s has no damaged file, but may be outdated\n%s%s\n", dir, describeBackup(&b.Manifest), strings.Join(warnings, "\n")), nil
+		}
+		return fmt.Sprintf("%s is intact\n%s", dir, describeBackup(&b.Manifest)), nil
+	})
+	if len(warnings) > 0 {
+		return exitGaps
 	}
-	if err != nil {
-		return "", err
-	}
-	return fmt.Sprintf("%s is intact\n%s", dir, describeBackup(&b.Manifest)), nil
+	return code
 }
 
 func describeArchive(dir string, found *backup.Findings) string {

@@ -65,6 +65,8 @@ type SnapshotState struct {
 	TemporaryTables []sql.TemporaryTable `json:"temporary_tables,omitempty"`
 	// UnloggedSlave means that the server is a slave, and does not log the changes that it receives from its master.
 	UnloggedSlave bool `json:"unlogged_slave,omitempty"`
+	// Stale means that the replica could not catch up with a majority of its shard, so it may lack commits.
+	Stale bool `json:"stale,omitempty"`
 }
 
 // HadRows implements sql.ReplayOptions.HadRows.
@@ -74,8 +76,9 @@ func (s *SnapshotState) HadRows(path string) bool {
 
 // Snapshot takes a snapshot under the global read lock, and calls whileLocked at that moment. While a running statement
 // blocks the lock, Snapshot calls the callback `waiting` repeatedly, and stops if the callback returns an error. A Server
-// has only one directory, so the shard argument is ignored.
-func (m *Server) Snapshot(ctx context.Context, _ int, whileLocked func(), waiting func() error) (*Snapshot, error) {
+// has only one directory, so the shard argument is ignored. With allowStale, a replica that cannot catch up is copied as
+// it is.
+func (m *Server) Snapshot(ctx context.Context, _ int, allowStale bool, whileLocked func(), waiting func() error) (*Snapshot, error) {
 	ctx, hangUp := context.WithCancel(ctx) // a replica does not close until this session has ended
 	defer hangUp()
 	session, err := m.connectForBackup(hangUp)
@@ -85,6 +88,13 @@ func (m *Server) Snapshot(ctx context.Context, _ int, whileLocked func(), waitin
 	defer session.Close() // releases the lock
 	for began := time.Now(); ; {
 		err := session.Run([]byte("SET lock_wait_timeout = 1; FLUSH TABLES WITH READ LOCK"), nowhere{})
+		if v := session.Variables(); allowStale && isNoMajority(err) {
+			if v.StaleReads {
+				return nil, errors.New("the replica has changes that a majority of its shard has not committed; use another node, or pass --only keys")
+			}
+			v.StaleReads = true
+			continue
+		}
 		if e, ok := errors.AsType[*errno.Error](err); !ok || e.Code != errno.LockWaitTimeout && e.Code != errno.LockDeadlock {
 			if err != nil {
 				return nil, withoutStaleReadsAdvice(err)
@@ -107,7 +117,7 @@ func (m *Server) Snapshot(ctx context.Context, _ int, whileLocked func(), waitin
 	if s.Snapshot, err = m.dir.Snapshot(); err != nil {
 		return nil, err
 	}
-	s.Time = time.Now()
+	s.Time, s.Stale = time.Now(), session.Variables().StaleReads
 	m.dir.ExpectWhole(s.Snapshot)
 	whileLocked()
 	return s, nil
@@ -123,9 +133,14 @@ func (m *Server) connectForBackup(hangUp func()) (*sql.Session, error) {
 	return session, err
 }
 
+func isNoMajority(err error) bool {
+	e, ok := errors.AsType[*errno.Error](err)
+	return ok && e.Error() == sql.ErrNoMajority.Error()
+}
+
 // withoutStaleReadsAdvice rewords sql.ErrNoMajority, whose advice does not apply to a backup.
 func withoutStaleReadsAdvice(err error) error {
-	if e, ok := errors.AsType[*errno.Error](err); ok && e.Error() == sql.ErrNoMajority.Error() {
+	if isNoMajority(err) {
 		return errors.New("the replica cannot catch up with a majority of its shard, so it may lack commits; see panda cluster status")
 	}
 	return err

@@ -54,6 +54,7 @@ func TestBackupIgnoresGlobalVariables(t *testing.T) {
 	mustRun(t, holder, "FLUSH TABLES WITH READ LOCK") // the follower applies nothing
 	mustRun(t, writer, "INSERT d.t VALUES (1)")
 	wait := startBackup(t, follower)
+	testenv.Await(t, "the backup to begin", func() bool { return strings.Contains(follower.Log(), "starting an operation") })
 	Rest(time.Second) // for a backup that does not wait for the follower
 	mustRun(t, holder, "UNLOCK TABLES")
 	backup := wait()
@@ -61,6 +62,40 @@ func TestBackupIgnoresGlobalVariables(t *testing.T) {
 		t.Errorf("the backup has no position in the binary log: %s", manifest)
 	}
 	expect(t, startRestored(t, backup), "SELECT COUNT(*) FROM d.t", "1")
+}
+
+func TestTablesWithoutAMajority(t *testing.T) {
+	testenv.LongOnly(t) // a replica waits ten seconds for its majority
+	root := t.TempDir()
+	at := func(name string, number int) string { return filepath.Join(root, fmt.Sprint(name, number)) }
+	c := Start(t, Options{Loopback: true, Args: func(i int) []string { return []string{"--data", at("data", i), "--archive", at("archive", i)} }})
+	n := c.Leader(0)
+	n.Must("CREATE DATABASE d; CREATE TABLE d.t SELECT 7 id; SET GLOBAL panda_stale_reads = 1")
+	run := func(args ...string) (string, bool) {
+		out, err := c.Command(n.Number, n.Binary, args...).CombinedOutput()
+		return string(out), err == nil
+	}
+	isArchived := func(until time.Time) bool {
+		_, ok := run("restore", at("archive", n.Number), "--only", "tables", "--data", filepath.Join(t.TempDir(), "d"), "--until", until.Format(time.RFC3339))
+		return ok
+	}
+	testenv.Await(t, "the archive", func() bool { return isArchived(time.Now().Add(-time.Second)) })
+	Kill(c.Others(n)...)
+	Rest(5 * time.Second) // the leader's lease ends
+	outage, backup := time.Now(), at("backup", 0)
+	if out, ok := run("backup", backup, "--pid", fmt.Sprint(n.Pid())); ok || !strings.Contains(out, "--only tables") {
+		t.Fatalf("the backup of a dead owner's keys says: %s", out)
+	}
+	if out, ok := run("backup", backup, "--only", "tables", "--pid", fmt.Sprint(n.Pid())); !ok || !strings.Contains(out, "its tables needs --allow-inexact") {
+		t.Fatalf("the backup says: %s", out)
+	}
+	if out, ok := run("restore", backup, "--only", "tables", "--data", at("refused", 0)); ok || !strings.Contains(out, "may lack commits") {
+		t.Errorf("the restore says: %s", out)
+	}
+	expect(t, startRestored(t, backup, "--allow-inexact"), "SELECT id FROM d.t", "7")
+	if isArchived(outage) {
+		t.Error("the archive has advanced with stale reads")
+	}
 }
 
 func TestBackupHoldsAShardThatIsCreatedMeanwhile(t *testing.T) {
