@@ -43,7 +43,7 @@ type Conn struct {
 
 	idleSince atomic.Int64 // see monotonicNS; 0 while a request runs
 	idleMax   atomic.Int64
-	ageMax    atomic.Int64 // see LoginTimeout
+	closeAt   atomic.Int64 // see LoginTimeout and monotonicNS; 0: never
 	yielded   time.Time    // when the goroutine last yielded to the scheduler
 
 	Received, Sent uint64 // protocol bytes; only the session's goroutine may use them
@@ -133,9 +133,15 @@ func (c *Conn) WriteTimeout(d time.Duration) { c.raw.SetWriteTimeout(d) }
 // IdleTimeout sets how long the connection may stay without a request; 0 means no limit. It is checked once per second.
 func (c *Conn) IdleTimeout(d time.Duration) { c.idleMax.Store(int64(d)) }
 
-// LoginTimeout closes the connection d after it was accepted, whatever it is doing then; 0 removes the limit. It is
+// LoginTimeout closes the connection d from now, whatever it is doing then; 0 removes the limit. It is
 // checked once per second.
-func (c *Conn) LoginTimeout(d time.Duration) { c.ageMax.Store(int64(d)) }
+func (c *Conn) LoginTimeout(d time.Duration) {
+	at := int64(0)
+	if d > 0 {
+		at = monotonicNS(time.Now().Add(d))
+	}
+	c.closeAt.Store(at)
+}
 
 var processStart = time.Now()
 
@@ -143,7 +149,7 @@ var processStart = time.Now()
 func monotonicNS(t time.Time) int64 { return int64(t.Sub(processStart)) + 1 }
 
 func (c *Conn) overdue(now time.Time) bool {
-	if most := time.Duration(c.ageMax.Load()); most > 0 && now.Sub(c.accepted) >= most {
+	if at := c.closeAt.Load(); at > 0 && monotonicNS(now) >= at {
 		return true
 	}
 	since, most := c.idleSince.Load(), c.idleMax.Load()

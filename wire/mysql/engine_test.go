@@ -24,12 +24,13 @@ import (
 
 // An engine is a fake Engine whose responses are defined by the test.
 type engine struct {
-	recovered func(cause any)
-	logins    map[string]*accounts.Login
-	settings  Settings
-	run       func(s *session, text string, out results.Output) error
-	patience  time.Duration // the timeout for logins
-	traffic   func()        // called after each command, if not nil
+	beforeLogin func()
+	recovered   func(cause any)
+	logins      map[string]*accounts.Login
+	settings    Settings
+	run         func(s *session, text string, out results.Output) error
+	patience    time.Duration // the timeout for logins
+	traffic     func()        // called after each command, if not nil
 
 	overwritten atomic.Bool // the text of a query has changed while it ran
 
@@ -49,7 +50,12 @@ func (e *engine) Greet(string, string, int) (Greeting, error) {
 	return Greeting{ID: 7, Version: "5.5.9", Collation: 8, Timeout: e.patience}, nil
 }
 
-func (e *engine) Login(user, _, _ string) *accounts.Login { return e.logins[user] }
+func (e *engine) Login(user, _, _ string) *accounts.Login {
+	if e.beforeLogin != nil {
+		e.beforeLogin()
+	}
+	return e.logins[user]
+}
 
 func (e *engine) Connect(c *sql.Client, hangUp func()) (Session, error) {
 	s := &session{engine: e, client: c, hangUp: hangUp, closed: make(chan struct{})}

@@ -108,7 +108,6 @@ func (c *conn) login() error {
 	}
 	login, err := c.authenticate(who)
 	if err == nil {
-		c.stream.LoginTimeout(0) // the client has done its part, and init_connect may take any time
 		err = c.connect(who, login)
 	}
 	if err == nil && c.server.LoggedIn != nil {
@@ -178,7 +177,10 @@ func terminated(p []byte) (text string, rest []byte, ok bool) {
 
 // authenticate finds the account and verifies the client's password.
 func (c *conn) authenticate(who credentials) (*accounts.Login, error) {
+	c.stream.LoginTimeout(0) // only the client's time counts, not a search for a cluster's leader or init_connect
 	login, err := c.findAccount(who)
+	c.stream.LoginTimeout(c.greeting.Timeout)
+	defer c.stream.LoginTimeout(0)
 	if err != nil {
 		return nil, err
 	}

@@ -23,6 +23,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/results"
 	"github.com/pandabeardb/panda/disk/sql/values"
+	"github.com/pandabeardb/panda/internal/testenv"
 )
 
 func query(t testing.TB, c driver.Conn, text string, args ...any) (driver.Rows, error) {
@@ -399,6 +400,15 @@ func TestSlowLoginTimesOut(t *testing.T) {
 		}
 		<-time.After(20 * time.Millisecond) // well within the read timeout
 	}
+}
+
+func TestSlowServerDoesNotEndALogin(t *testing.T) {
+	testenv.LongOnly(t)
+	t.Parallel()
+	e := newEngine()
+	e.patience = 2 * time.Second
+	e.beforeLogin = func() { <-time.After(2 * e.patience) } // the timeout is checked once per second
+	mustConnect(t, serve(t, e), "")
 }
 
 // TestLongDataIsNotBufferedWhileTheSessionIsBusy delays the session after the first COM_STMT_SEND_LONG_DATA.
