@@ -151,6 +151,11 @@ func (s *Slave) movePosition(o Settings) (at progress, err error) {
 	if s.relay.checkPosition(at.relay) != nil {
 		return at, errno.New(errno.RelayLogInit, "Could not find target log during relay log initialization")
 	}
+	if at.relay != s.applied.relay && !o.movesMaster() {
+		if position, ok := s.relay.masterPosition(at.relay, s.applied); ok { // otherwise the following events correct it, as in MySQL
+			at.master = disk.SourcePosition{LogPosition: position}
+		}
+	}
 	if s.relay.files.End().File == "" {
 		if err := s.relay.rotate(); err != nil {
 			return at, s.fileError(err)

@@ -2,6 +2,8 @@ package slave_test
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 	"testing"
 
 	"github.com/pandabeardb/panda/disk/binlog"
@@ -30,6 +32,22 @@ func TestChangeMasterKeepsTheBacklog(t *testing.T) {
 	n.run("STOP SLAVE; CHANGE MASTER TO MASTER_HOST='alias', MASTER_LOG_POS=%d", log.end)
 	if file := n.status("Master_Log_File"); file != logName {
 		t.Errorf("after a new host and offset, the file is %q", file)
+	}
+}
+
+func TestJumpInTheRelayLogMovesTheAppliedPosition(t *testing.T) {
+	log := newMasterLog(20, 1000)
+	n := withBacklog(t, diotest.New(), generatedLog{masterLog: log})
+	jumps := map[uint64]string{}
+	for _, transactions := range []int{5, 15} {
+		n.runTo(log.offsets[5+5*transactions])
+		jumps[n.position()] = fmt.Sprintf("CHANGE MASTER TO RELAY_LOG_FILE='%s', RELAY_LOG_POS=%d", n.status("Relay_Log_File"), n.status("Relay_Log_Pos"))
+	}
+	n.run("STOP SLAVE")
+	for _, want := range slices.Sorted(maps.Keys(jumps)) { // back, and then forward
+		if result := n.run("%s", jumps[want]); n.position() != want || n.status("Relay_Master_Log_File") != logName || n.status("Read_Master_Log_Pos") != log.end {
+			t.Errorf("%s: %s; the applied position is %s:%d, want %d", jumps[want], result, n.status("Relay_Master_Log_File"), n.position(), want)
+		}
 	}
 }
 

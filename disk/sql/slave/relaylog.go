@@ -3,6 +3,7 @@ package slave
 import (
 	"cmp"
 	"errors"
+	"io"
 	"path"
 	"slices"
 	"strings"
@@ -86,6 +87,33 @@ func (r *relayLog) checkPosition(p disk.LogPosition) error {
 		reader.Close()
 	}
 	return err
+}
+
+// masterPosition returns the position in the master's log that corresponds to one in the relay log. ok is false if no
+// event begins there, or no rotate event before it names the master's file.
+func (r *relayLog) masterPosition(target disk.LogPosition, known progress) (at disk.LogPosition, ok bool) {
+	from := disk.LogPosition{File: r.files.Names()[0], Offset: firstOffset}
+	if known.relay.File != "" && known.relay.Compare(target) < 0 {
+		from, at = known.relay, known.master.LogPosition
+	}
+	reader, err := r.files.NewReader(from.File, from.Offset)
+	if err != nil {
+		return at, false
+	}
+	defer reader.Close()
+	for err == nil && reader.Position() != target {
+		var event []byte
+		if event, err = reader.Next(); errors.Is(err, io.EOF) {
+			err = reader.NextFile()
+		} else if h, invalid := binlog.ParseHeader(event); invalid != nil || h.Flags&binlog.FlagRelayLog != 0 {
+			err = cmp.Or(err, invalid)
+		} else if h.Type == binlog.RotateEvent {
+			at.File, at.Offset, err = binlog.ParseRotate(event)
+		} else if h.End != 0 {
+			at.Offset = uint64(h.End)
+		}
+	}
+	return at, err == nil && at.File != ""
 }
 
 // append writes events, which the SQL thread can then read. xidEnd is the end of the last XID event among them, or 0.
