@@ -154,7 +154,7 @@ func (n *Node) listenBackups() {
 		s.Tables, s.TailLog = n.mysql, n.mysql.TailLog
 	}
 	if m := n.member; m != nil {
-		s.Cluster = &backup.Cluster{Self: m.Self, Table: m.Router.Load, Ready: n.replica.Ready, Dial: m.DialBackup, OneOwner: n.replica.OneOwner,
+		s.Cluster = &backup.Cluster{Self: m.Self, Table: m.Router.Load, Ready: n.replica.Ready, HasKeys: n.replica.HasKeys, Dial: m.DialBackup, OneOwner: n.replica.OneOwner,
 			Removed: n.backups.removed.Load, Refresh: m.Refresh, IsMoving: n.shards.IsMoving,
 			HasTables: func() bool { return m.State().MySQL != nil }, ServesTables: n.shards.Serves, Holders: n.shards.Holders, LayoutPath: n.shards.LayoutPath}
 	}

@@ -172,6 +172,26 @@ func TestOwnerWithoutAMajority(t *testing.T) {
 	}
 }
 
+func TestBackupWithoutALease(t *testing.T) {
+	testenv.LongOnly(t)
+	t.Parallel()
+	const quorum = "--set=cluster.level=quorum"
+	dir, owner, others := filepath.Join(t.TempDir(), "backup"), startMember(t, quorum), []*node{startMember(t, quorum), startMember(t, quorum)}
+	owner.dialRedis().Call("SET", "k", "1")
+	owner.formCluster(others)
+	must(t, others[0].cmd.Process.Signal(syscall.SIGSTOP), others[1].cmd.Process.Signal(syscall.SIGSTOP))
+	defer func() {
+		must(t, others[0].cmd.Process.Signal(syscall.SIGCONT), others[1].cmd.Process.Signal(syscall.SIGCONT))
+	}()
+	<-time.After(3 * time.Second) // twice the length of a lease
+	if out := panda(t, 0, "backup", dir, "--pid", owner.id); !strings.Contains(out, "no majority") {
+		t.Errorf("the backup says: %s", out)
+	}
+	if out := panda(t, 0, "restore", dir, "--data", filepath.Join(t.TempDir(), "data"), "--allow-inexact"); !strings.Contains(out, "keys     1") {
+		t.Errorf("the restore says: %s", out)
+	}
+}
+
 // wantUnconfirmed waits until the archive's end has a number of keys, and checks that it does not pass as exact.
 func wantUnconfirmed(t *testing.T, archive string, keys int) {
 	t.Helper()

@@ -44,7 +44,12 @@ func (s *Service) receive(ctx context.Context, q *request, in *frameReader, out 
 	if err := k.Commit(ctx); err != nil {
 		return err
 	}
-	if err := s.checkOwned(q.Slots); err != nil { // the barrier also passes the changes that a former owner has lost
+	var err error
+	awaitHandover(ctx, func() bool {
+		err = s.checkOwned(q.Slots, true)
+		return err == errNoLease // an election of the voters interrupts the lease
+	})
+	if err != nil { // the barrier also passes the changes that a former owner has lost
 		return err
 	}
 	done.Evicted = k.Store.Stats().Evictions - evictions
@@ -94,7 +99,7 @@ func (r *receiver) storeItem(item *record.Record, _ []byte) (err error) {
 	h, nowMS := k.Store.Handle(0), time.Now().UnixMilli()
 	key := h.Key(db, item.Key)
 	if r.service.table() != nil {
-		if err := r.service.checkOwned([]uint16{key.Slot}); err != nil {
+		if err := r.service.checkOwned([]uint16{key.Slot}, true); err != nil {
 			return err
 		}
 	}

@@ -32,7 +32,7 @@ const (
 	stallTimeout = 5 * time.Minute
 )
 
-var errRemoved = errors.New("the node has left its cluster, and has none of its keys; back up and archive the cluster on one of its members")
+var errRemoved = errors.New("the node has left its cluster, and has none of its keys; back up and archive the cluster on one of its members, or pass --only tables")
 
 // ErrUnshared is wrapped by an error of Keyspace.LoadFunctions that does not fail the restore.
 var ErrUnshared = errors.New("a node has not received the functions, and fetches them when it restarts or the cluster changes")
@@ -88,8 +88,9 @@ type Keyspace struct {
 type Cluster struct {
 	Self  func() route.NodeID
 	Table func() *route.Table // nil: the node has not joined a cluster
-	Ready func(slot uint16) bool
-	Dial  func(context.Context, route.NodeID) (net.Conn, error)
+	// Ready reports whether the node may write to one of its slots. HasKeys is the same without the need for a lease.
+	Ready, HasKeys func(slot uint16) bool
+	Dial           func(context.Context, route.NodeID) (net.Conn, error)
 	// Refresh waits until Table has everything that the voters had committed before the call. It needs a majority of them.
 	Refresh func(context.Context) error
 
@@ -168,9 +169,7 @@ func (s *Service) perform(ctx context.Context, q *request, local bool, in *frame
 	if err := s.CheckRestoredShards(); err != nil && q.Tables {
 		return err
 	}
-	for began := time.Now(); s.checkOwned(q.Slots) != nil && time.Since(began) < handoverWaitMax && ctx.Err() == nil; {
-		time.Sleep(drainEvery)
-	}
+	awaitHandover(ctx, func() bool { return s.checkOwned(q.Slots, q.Op == opRestore) != nil })
 	s.Log.Info("[backup] starting an operation", "operation", q.Op, "slots", len(q.Slots), "tables", q.Tables)
 	switch {
 	case q.Op == opBackup:
@@ -268,8 +267,18 @@ func (s *Service) table() *route.Table {
 	return s.Cluster.Table()
 }
 
-// checkOwned fails unless the node serves all the slots now.
-func (s *Service) checkOwned(slots []uint16) error {
+// awaitHandover waits while a condition lasts, for at most handoverWaitMax.
+func awaitHandover(ctx context.Context, lasts func() bool) {
+	for began := time.Now(); lasts() && time.Since(began) < handoverWaitMax && ctx.Err() == nil; {
+		time.Sleep(drainEvery)
+	}
+}
+
+var errNoLease = errors.New("the node has lost contact with the majority of its cluster")
+
+// checkOwned fails unless the node has all the slots now. Only writing needs the lease, because refreshTable confirms
+// what was read.
+func (s *Service) checkOwned(slots []uint16, writes bool) error {
 	t := s.table()
 	if t == nil {
 		if len(slots) == 0 || len(slots) == slab.Slots {
@@ -278,8 +287,11 @@ func (s *Service) checkOwned(slots []uint16) error {
 		return errors.New("the node has left the cluster")
 	}
 	for _, slot := range slots {
-		if slot >= slab.Slots || t.Owner(slot) != s.self() || !s.Cluster.Ready(slot) {
+		if slot >= slab.Slots || t.Owner(slot) != s.self() || !s.Cluster.HasKeys(slot) {
 			return fmt.Errorf("slot %d is changing its owner; try again when panda cluster status shows no moves", slot)
+		}
+		if writes && !s.Cluster.Ready(slot) {
+			return errNoLease
 		}
 	}
 	return nil
@@ -289,7 +301,7 @@ func (s *Service) isRemoved() bool { return s.Cluster != nil && s.Cluster.Remove
 
 // checkSource is checkOwned for an operation that reads keys.
 func (s *Service) checkSource(slots []uint16) error {
-	err := s.checkOwned(slots)
+	err := s.checkOwned(slots, false)
 	if s.isRemoved() { // read after the table, because the flag is set before the table is dropped
 		return errRemoved
 	}

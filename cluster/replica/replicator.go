@@ -211,7 +211,12 @@ func (r *Replicator) Wake(int) { r.nudge() }
 
 // Ready reports whether this node may execute requests for a slot that it owns.
 func (r *Replicator) Ready(slot uint16) bool {
-	return r.ownership.isOpen(slot) && (!r.OneOwner() || r.servesWhole()) && (r.env.Leased == nil || r.env.Leased())
+	return r.HasKeys(slot) && (r.env.Leased == nil || r.env.Leased())
+}
+
+// HasKeys is like Ready, but needs no lease: the slot is complete, though another node may have taken it over.
+func (r *Replicator) HasKeys(slot uint16) bool {
+	return r.ownership.isOpen(slot) && (!r.OneOwner() || r.servesWhole())
 }
 
 // Owns reports whether this node executes requests for a slot. `epoch` is the epoch of the sending node's table.
