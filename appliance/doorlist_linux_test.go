@@ -53,7 +53,7 @@ var adminRoutes = map[string]struct {
 }
 
 var consoleRequests = []string{"GET /console/main.js", "GET /console/api/overview", `POST /console/api/login {"protocol":"mysql","user":"none"}`,
-	"POST /console/api/logout {}", "POST /console/api/redis {}", "POST /console/api/sql {}", "POST /console/api/statements {}",
+	"POST /console/api/logout {}", "POST /console/api/redis {}", "POST /console/api/sql {}", "POST /console/api/cancel {}", "POST /console/api/statements {}",
 	"POST /console/api/explain {}", "POST /console/api/locks {}", "POST /console/api/deadlocks {}", "POST /console/api/keys {}", "POST /console/api/edit {}",
 	"POST /console/api/users {}", "POST /console/api/accounts {}", "POST /console/api/backups {}"}
 
@@ -98,7 +98,7 @@ var doorSources = map[string]int{
 	"appliance/upgradeloss.go":       1, // in panda upgrade, for the successor; it answers only the node's user
 	"appliance/demo/node.go":         1, // it only looks for a free port
 	"appliance/admin/routes.go":      1, // see admin.Server.Patterns
-	"appliance/dashboard/console.go": 17,
+	"appliance/dashboard/console.go": 18,
 	"cluster/member/control.go":      2 + len(controlRoutes),
 	"cluster/member/status.go":       8,
 	"cluster/sqlcluster/handler.go":  3,
