@@ -288,7 +288,7 @@ func (s *Service) checkOwned(slots []uint16, writes bool) error {
 	}
 	for _, slot := range slots {
 		if slot >= slab.Slots || t.Owner(slot) != s.self() || !s.Cluster.HasKeys(slot) {
-			return fmt.Errorf("slot %d is changing its owner; try again when panda cluster status shows no moves", slot)
+			return fmt.Errorf("slot %d is changing its owner, or the node has started without a majority; try again when panda cluster status shows no moves, or pass --only tables", slot)
 		}
 		if writes && !s.Cluster.Ready(slot) {
 			return errNoLease
