@@ -429,7 +429,13 @@ func TestFlashAborts(t *testing.T) {
 	p := r.dial()
 	p.want(fmt.Sprintf("set a 0 0 300\r\n%s\r\nset b 0 0 300\r\n%s\r\n", filled('a', 300), filled('b', 300)), "STORED\r\nSTORED\r\n")
 	r.out(p)
-	p.want("get a b "+filled('x', 300)+"\r\n", replyFormat)
+	abort := func(line string) {
+		t.Helper()
+		r.hold(true) // a read that has finished is not aborted
+		p.want(line, replyFormat)
+		r.hold(false)
+	}
+	abort("get a b " + filled('x', 300) + "\r\n")
 	if got := p.send("stats\r\n"); !strings.Contains(got, "STAT get_aborted_extstore 2\r\n") {
 		t.Error(got)
 	}
@@ -441,7 +447,7 @@ func TestFlashAborts(t *testing.T) {
 		p.want(fmt.Sprintf("set %s 0 0 200000\r\n%s\r\n", key, filled('c', 200_000)), "STORED\r\n")
 	}
 	r.out(p)
-	p.want("get c d none e "+filled('x', 300)+" a b\r\n", replyFormat)
+	abort("get c d none e " + filled('x', 300) + " a b\r\n")
 	if got := p.send("stats\r\n"); !strings.Contains(got, "STAT get_aborted_extstore 5\r\n") {
 		t.Error(got)
 	}
