@@ -4,14 +4,14 @@ import (
 	"crypto/rand"
 	"encoding/binary"
 	"fmt"
-	"github.com/pandabeardb/panda/disk"
-	"github.com/pandabeardb/panda/disk/sql/eval"
 	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
 
+	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/sql/errno"
+	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
