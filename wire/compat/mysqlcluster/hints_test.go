@@ -39,6 +39,7 @@ func TestAbsentNodeCatchesUpFromHints(t *testing.T) {
 	c := Start(t, Options{})
 	leader := c.Leader(0)
 	leader.Must(createRows)
+	checkReplicasEqual(t, c, "SELECT COUNT(*) FROM d.t") // a replica that is killed during DDL may need a copy
 	absent := c.Others(leader)[0]
 	absent.Kill()
 	count := testenv.Scale(1000, 100_000)
