@@ -36,11 +36,16 @@ func (v verdict) fails() bool { return v == otherResult || v == otherTables || v
 const (
 	deadlock   = "error 1213"
 	tableInUse = "error 1442" // also for a program that locks rows of a table which the calling statement uses
+	noParent   = "error 1452"
+
+	// MySQL 5.5.9 can report "Got error 134 from storage engine" for a healthy MyISAM table with a deleted row, if NOT IN
+	// searches it for NULL.
+	engineError = "error 1030"
 )
 
 // violations are the errors that end a statement at a row. If a statement has several, it is undefined which one is
 // reported.
-var violations = []string{"error 1062", tableInUse, "error 1451", "error 1452", "error 1557", "error 1644", "error 3819"}
+var violations = []string{"error 1062", tableInUse, "error 1451", noParent, "error 1557", "error 1644", "error 3819"}
 
 func (o outcome) equals(other outcome) bool {
 	return slices.EqualFunc(o[:], other[:], sameResult)
@@ -257,7 +262,7 @@ func (c *comparison) judgeDifference(p *play, want, have outcome) verdict {
 		session++
 	}
 	switch {
-	case want[session] == tableInUse:
+	case want[session] == tableInUse, want[session] == engineError && c.schema.hasTableLocks():
 		return onlyRefused
 	case waitPolicy.MatchString(p.steps[len(p.steps)-1].text) && session == p.steps[len(p.steps)-1].session:
 		return c.judgeWaitPolicy(p, want[session], have[session])
@@ -535,7 +540,7 @@ func (c *comparison) replay(on *stage, session int, parts ...schedule) (done *ef
 				if s.session == session {
 					e.last = result
 				} else if i > 0 && locksItsReads(s.text) && !strings.HasPrefix(s.text, "call") { // a procedure also has plain reads
-					e.others = append(e.others, result)
+					e.others = append(e.others, effectOf(s.text, result))
 				}
 			}
 			for _, s := range commits {
@@ -548,6 +553,15 @@ func (c *comparison) replay(on *stage, session int, parts ...schedule) (done *ef
 		e.tables, done = c.readTables(g), e
 	})
 	return done
+}
+
+// effectOf returns the same text for the two ways in which INSERT IGNORE stores nothing: a duplicate key, and a missing
+// parent row. MySQL keeps the key of such a failed insert locked only if it has met a deleted entry before the purge.
+func effectOf(statement, result string) string {
+	if strings.HasPrefix(statement, "insert ignore") && result == noParent {
+		return "ok 0"
+	}
+	return result
 }
 
 var lockingEnd = regexp.MustCompile(`(for update|for share|share mode)( of \w+| nowait| skip locked)*$`)
