@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/pandabeardb/panda/wire"
+	"github.com/pandabeardb/panda/wire/memcache/binary"
 )
 
 var fuzzSeeds = []string{
@@ -96,7 +97,7 @@ func FuzzSession(f *testing.F) {
 	}
 	rigs := fuzzRigs(f)
 	f.Fuzz(func(t *testing.T, in []byte, first, second uint16, old bool) {
-		if volatile(in) {
+		if volatile(in) || len(in) > 0 && in[0] == binary.RequestMagic { // FuzzBinarySession checks those replies
 			return
 		}
 		compat := Compat1645
