@@ -13,6 +13,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/pandabeardb/panda/internal/textfile"
 )
 
 // A place is a test's SASL instance, with its files in locations that the test chooses.
@@ -397,20 +399,26 @@ func FuzzPasswords(f *testing.F) {
 			return
 		}
 		line := user + ":" + password
+		text, _ = textfile.Decode(text)
 		if got, want := a.has(d.of(kindLine, []byte(line))), matches(text, line); got != want {
 			t.Fatalf("%q in %q: %v", line, text, got)
 		}
 	})
 }
 
-// matches imitates memcached's line-by-line search.
+// matches imitates memcached's line-by-line search. Unlike memcached, it skips a line that ends at its first colon, and
+// also accepts a line without the blanks around it.
 func matches(text []byte, line string) bool {
 	for len(text) > 0 {
 		var piece []byte
 		piece, text = record(text)
-		end := strings.IndexByte(string(piece)+"\x00", 0)
-		rest, ok := strings.CutPrefix(string(piece[:end]), line)
-		if ok && (rest == "" || strings.ContainsRune(":\r\n", rune(rest[0]))) {
+		entry, _, _ := strings.Cut(string(piece), "\x00")
+		colon := strings.IndexByte(entry, ':')
+		if colon == len(entry)-1 {
+			continue
+		}
+		rest, ok := strings.CutPrefix(entry, line)
+		if ok && (rest == "" || strings.ContainsRune(":\r\n", rune(rest[0]))) || line == strings.TrimSpace(entry) && len(line) > colon+1 {
 			return true
 		}
 	}
