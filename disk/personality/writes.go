@@ -13,6 +13,9 @@ func (p Personality) ChecksDefaultsOnFirstRow() bool { return p == MySQL84 }
 // GuardsEndedXABranches reports whether an XA branch that has ended, or that a deadlock has rolled back, may not use tables.
 func (p Personality) GuardsEndedXABranches() bool { return p == MySQL84 }
 
+// KeepsPreparedXABranches reports whether a prepared XA branch outlives its connection.
+func (p Personality) KeepsPreparedXABranches() bool { return p == MySQL84 }
+
 // SortsWholeRows reports whether an UPDATE that sorts its rows reads all their columns.
 func (p Personality) SortsWholeRows() bool { return p != MySQL84 }
 

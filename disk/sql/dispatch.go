@@ -120,7 +120,7 @@ func (s *Session) dispatch(statement ast.Statement, parameters []values.Value, o
 	case *ast.Savepoint:
 		return s.sendOK(s.execSavepoint(q), out)
 	case *ast.XA:
-		return s.execXA(q, out)
+		return s.xaStatement().execXA(q, out)
 	case *ast.CallProcedure:
 		return s.execCall(q, parameters, out)
 	case *ast.GetDiagnostics:

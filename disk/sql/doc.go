@@ -41,7 +41,7 @@
 // # Where things are
 //
 //   - The types that execute a family of statements, such as schemaChange for DDL: families.go.
-//   - COMMIT, ROLLBACK, savepoints and XA statements: transaction.go.
+//   - COMMIT, ROLLBACK and savepoints: transaction.go. XA: xa.go.
 //   - Metadata locks: locks.go. The row locks of reads: readlocks.go. Table locks of MyISAM and MEMORY: datalocks.go.
 //     The global read lock: flush.go.
 //   - CREATE, DROP and RENAME: ddl.go. Views: view.go.

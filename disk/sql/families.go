@@ -23,6 +23,11 @@ type tableLocking struct{ session *Session }
 
 func (s *Session) tableLocking() tableLocking { return tableLocking{s} }
 
+// An xaStatement executes an XA statement.
+type xaStatement struct{ session *Session }
+
+func (s *Session) xaStatement() xaStatement { return xaStatement{s} }
+
 // A showStatement executes SHOW, DESCRIBE or EXPLAIN.
 type showStatement struct{ *Session }
 

@@ -2,6 +2,7 @@ package sql
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"strings"
 
@@ -58,11 +59,11 @@ func (s infoSchemaHost) InnoDB() (*infoschema.InnoDB, error) {
 	var open []disk.Transaction
 	checks := map[uint64]bool{}
 	s.server.mu.Lock()
-	for id, other := range s.server.sessions {
+	for _, other := range slices.AppendSeq(slices.Collect(maps.Values(s.server.detached)), maps.Values(s.server.sessions)) {
 		other.processInfo.Lock()
 		if t := other.processInfo.onDisk; t != nil && (other != s.Session || other.processInfo.inTxn) {
 			other.processInfo.monitored = true
-			open, checks[id] = append(open, t), other.processInfo.checksForeignKeys
+			open, checks[other.client.ID] = append(open, t), other.processInfo.checksForeignKeys
 		}
 		other.processInfo.Unlock()
 	}

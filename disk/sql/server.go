@@ -72,12 +72,14 @@ type Server struct {
 
 	mu       sync.Mutex
 	sessions map[uint64]*Session
+	detached map[txn.XID]*Session // closed sessions that still hold a prepared branch
 }
 
 // Open returns a Server for a data directory that was opened for writing.
 func Open(dir tablecache.Directory) (*Server, error) {
 	views := &parser.Options{Charset: utf8ID, Personality: personalityOf(dir), StoredView: true}
 	s := &Server{tables: tablecache.New(dir, views), viewDialect: views, started: time.Now(), sessions: map[uint64]*Session{}, status: variables.NewStatus(), locks: mdl.New()}
+	s.detached = map[txn.XID]*Session{}
 	s.events.Holds = s.holdsEvents
 	s.tables.OnOpen = func(opened *planner.Source) {
 		partitions.AttachRouter(opened)
@@ -134,8 +136,10 @@ func (s *Server) threadsRunning() (n uint64) {
 	return n
 }
 
-// Close stops the event scheduler and closes all tables. The sessions must be closed first.
+// Close rolls back the prepared XA branches, stops the event scheduler and closes all tables. The sessions must be closed
+// first.
 func (s *Server) Close() error {
+	s.rollBackDetached()
 	s.events.Close()
 	s.tempStorage.close()
 	var err error
@@ -229,8 +233,11 @@ func (s *Server) Connect(c *Client, hangUp func()) (*Session, error) {
 	return session, nil
 }
 
-// Close ends the session and rolls back its open transaction.
+// Close ends the session and rolls back its open transaction, unless that is a prepared XA branch that may outlive it.
 func (s *Session) Close() {
+	if s.detached {
+		return
+	}
 	defer s.leaveReplica()
 	if s.client.Aborted {
 		s.server.status.Add(variables.AbortedClients, 1)
@@ -238,11 +245,27 @@ func (s *Session) Close() {
 	s.uncountConnection()
 	s.server.preparedCount.Add(-int64(s.preparedCount))
 	s.preparedCount = 0
-	if s.binlog != nil {
-		s.binlog.close()
-	}
 	if s.registeredSlave {
 		s.server.master.Unregister(s.client.ID)
+	}
+	id, detaches := s.xaStatement().survivingBranch()
+	if s.detached = detaches; detaches {
+		s.locks.releaseGlobalRead()
+	} else {
+		s.releaseResources()
+	}
+	s.server.userLocks.Release(s.client.ID)
+	s.server.mu.Lock()
+	defer s.server.mu.Unlock()
+	if delete(s.server.sessions, s.client.ID); detaches {
+		s.server.detached[id] = s
+	}
+}
+
+// releaseResources rolls back a closed session's transaction, drops its temporary tables and releases its metadata locks.
+func (s *Session) releaseResources() {
+	if s.binlog != nil {
+		s.binlog.close()
 	}
 	s.txn.Close()
 	s.dropAllTempTables()
@@ -253,10 +276,6 @@ func (s *Session) Close() {
 	s.locks.lockedTables = nil
 	s.reloadEditedPrograms()
 	s.server.locks.Unregister(&s.locks.owner)
-	s.server.userLocks.Release(s.client.ID)
-	s.server.mu.Lock()
-	defer s.server.mu.Unlock()
-	delete(s.server.sessions, s.client.ID)
 }
 
 // Use makes a database the current one.

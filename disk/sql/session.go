@@ -32,6 +32,7 @@ type Session struct {
 	client         *Client
 	disconnect     func()
 	mustDisconnect bool // the connection ends after this statement, as for COMMIT RELEASE
+	detached       bool // the connection has ended, and left a prepared XA branch
 	schema         string
 	variables      *variables.Session
 	evalSession    eval.Session           // the session state that expressions can read
@@ -466,6 +467,9 @@ func (s tableOpener) open(schema, name, alias string, mode mdl.Mode) (*planner.S
 		return nil, errno.New(errno.NoSuchTable, schema, name)
 	}
 	if t := s.session.tempTables[tempKey(schema, name)]; t != nil && alias != "" { // a view reads the permanent table
+		if err := s.session.xaStatement().checkNotEnded(); err != nil {
+			return nil, err
+		}
 		s.session.plans.openedTables = append(s.session.plans.openedTables, t)
 		if !s.session.calls.inSubStatement() && s.session.evalSession.Personality.HasRevisedPrivileges() { // see checkTemporaryUnused
 			s.session.stmt.tablesInUse[t] = true

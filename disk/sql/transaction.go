@@ -7,9 +7,6 @@ import (
 	"github.com/pandabeardb/panda/disk/datadir"
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
-	"github.com/pandabeardb/panda/disk/sql/results"
-	"github.com/pandabeardb/panda/disk/sql/txn"
-	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
 // txnHost connects a session's Txn to the data directory, the locks and the warnings.
@@ -34,14 +31,19 @@ func (s txnHost) BeginOnDisk(o disk.TransactionOptions) (disk.Transaction, error
 	return t, nil
 }
 
-// CheckCommit waits for the end of a global read lock, and refuses changes that were made before read_only was set.
-func (s txnHost) CheckCommit() error {
+// AwaitCommit waits for the end of a global read lock.
+func (s txnHost) AwaitCommit() error {
 	if s.session.route != nil {
 		if err := s.session.route.router.AnnounceWrite(); err != nil {
 			return err
 		}
 	}
-	if err := s.session.locks.acquireGlobalIntention(); err != nil {
+	return s.session.locks.acquireGlobalIntention()
+}
+
+// CheckCommit is like AwaitCommit, but also refuses changes that were made before read_only was set.
+func (s txnHost) CheckCommit() error {
+	if err := s.AwaitCommit(); err != nil {
 		return err
 	}
 	return s.session.checkWritable()
@@ -150,6 +152,9 @@ func (s *Session) execCommitOrRollback(q *ast.EndTransaction) error {
 // also stay locked if the transaction has events for the binary log, such as CREATE TEMPORARY TABLE ... LIKE, because
 // those events must be logged before any DDL on their tables.
 func (s *Session) rollbackToSavepoint(name string) error {
+	if err := s.xaStatement().checkNotEnded(); err != nil {
+		return err
+	}
 	count, onlyRead := s.txn.OnlyReadSince(name)
 	err := s.txn.RollbackToSavepoint(name)
 	if err == nil && onlyRead && s.locks.lockedTables == nil && !s.calls.inSubStatement() && (s.binlog == nil || !s.binlog.HasEvents()) {
@@ -160,29 +165,11 @@ func (s *Session) rollbackToSavepoint(name string) error {
 
 // execSavepoint executes SAVEPOINT and RELEASE SAVEPOINT.
 func (s *Session) execSavepoint(q *ast.Savepoint) error {
+	if err := s.xaStatement().checkNotEnded(); err != nil {
+		return err
+	}
 	if q.Release {
 		return s.txn.ReleaseSavepoint(q.Name)
 	}
 	return s.txn.SetSavepoint(q.Name, s.calls.inSubStatement(), len(s.locks.owner.TransactionLocks))
-}
-
-// execXA executes the XA statements.
-func (s *Session) execXA(q *ast.XA, out Output) error {
-	if q.Action == ast.XARecover {
-		return s.execXARecover(out)
-	}
-	if s.calls.inSubStatement() {
-		return errno.New(errno.CommitNotAllowedInSfOrTrg)
-	}
-	return s.sendOK(s.txn.ExecXA(q, s.locks.lockedTables != nil), out)
-}
-
-// execXARecover executes XA RECOVER.
-func (s *Session) execXARecover(out Output) error {
-	var rows [][]values.Value
-	for _, id := range s.server.xaRegistry.Prepared() {
-		rows = append(rows, []values.Value{values.OfUint(id.FormatID), values.OfInt(int64(len(id.GTRID))), values.OfInt(int64(len(id.BQual))), stringValue(id.GTRID + id.BQual)})
-	}
-	columns := []Column{results.IntegerColumn("formatID", 21), results.IntegerColumn("gtrid_length", 21), results.IntegerColumn("bqual_length", 21), results.StringColumn("data", txn.XIDSizeMax)}
-	return s.sendRows(out, columns, rows...)
 }

@@ -54,7 +54,7 @@ type (
 		Global, Branch                  []byte
 		Format                          uint64
 		Join, Resume, Suspend, OnePhase bool // OnePhase is ONE PHASE
-		Migrate                         bool
+		Migrate, ConvertXID             bool
 	}
 
 	LockTables struct{ Tables []LockedTable }

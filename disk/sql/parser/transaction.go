@@ -63,6 +63,9 @@ func (p *parser) parseXA() ast.Statement {
 	verb := p.ExpectPhrase("start|begin|end|prepare|commit|rollback|recover")
 	x := &ast.XA{Action: ast.Named[ast.XAAction](lexer.Either(verb == "begin", "start", verb)), Format: 1}
 	if x.Action == ast.XARecover {
+		if x.ConvertXID = p.Accept(lexer.Convert); x.ConvertXID && !p.acceptWord("xid") {
+			p.Fail()
+		}
 		return x
 	}
 	x.Global = p.ParseStringOrBinary()

@@ -19,6 +19,7 @@ type composite struct {
 	lockingScans int              // how many scans of the session have locked rows
 	usedInnoDB   bool             // onDisk or scratch has used a transactional table
 	irreversible bool             // rows of a non-transactional table were written
+	prepared     bool             // the running commit is that of a prepared XA branch, so beforeCommit may not refuse it
 	memory       memory.Transaction
 	positions    []disk.Savepoint   // one triple per savepoint: the positions in onDisk, memory and scratch
 	carried      disk.CommitOptions // what the next commit stores in addition to its rows
@@ -259,7 +260,7 @@ func (t *composite) Flush() error {
 }
 
 func (t *composite) commit() (err error) {
-	if t.diskWrites > 0 || t.carried.Source != nil {
+	if t.diskWrites > 0 && !t.prepared || t.carried.Source != nil {
 		if err = t.beforeCommit(); err != nil {
 			return errors.Join(err, t.rollback())
 		}

@@ -13,6 +13,7 @@
 //	Rollback       like Abort, but leaves the transaction: failed DDL, a panic
 //	End            the COMMIT and ROLLBACK statements, with AND CHAIN
 //	ExecXA         XA COMMIT and XA ROLLBACK
+//	EndPrepared    the same, for a prepared branch whose connection has ended
 //	Close          the connection ends
 //
 // Every one of them goes through composite.commit or composite.rollback, and every partial rollback
@@ -35,6 +36,6 @@
 //
 // # Limits
 //
-// A branch ends with its session. A transaction that is prepared but not committed is then rolled back,
-// as in MySQL 5.5. It is also rolled back when the server stops.
+// XA PREPARE writes nothing to disk, so a prepared branch is rolled back when the server stops. Close also rolls it back,
+// as in MySQL 5.5; to keep the branch, a session delays Close until after EndPrepared.
 package txn

@@ -18,6 +18,7 @@ type Host interface {
 	BeginOnDisk(disk.TransactionOptions) (disk.Transaction, error)
 	BeginScratch() (disk.Transaction, error)
 	CheckCommit() error       // called before changes on disk are committed; an error rolls them back
+	AwaitCommit() error       // called instead for a prepared XA branch, which stays prepared after an error
 	RollsBackOnTimeout() bool // innodb_rollback_on_timeout
 	Warn(*errno.Error)
 }
@@ -301,12 +302,19 @@ func (t *Txn) Abort() error {
 
 // Rollback aborts and ends the transaction.
 func (t *Txn) Rollback() error {
+	if t.xa.failure == 0 {
+		t.xa.noteRollback(nil)
+	}
 	t.active, t.isolation, t.access = false, 0, ast.AccessUnchanged
 	return t.Abort()
 }
 
-// EndAfterDeadlock rolls back and ends the transaction. An XA branch stays, but can only be rolled back.
+// EndAfterDeadlock rolls back and ends the transaction. An XA branch stays, but can only be rolled back. A prepared
+// branch is not affected.
 func (t *Txn) EndAfterDeadlock() {
+	if t.xa.state == xaPrepared {
+		return
+	}
 	if t.xa.noteRollback(disk.ErrDeadlock); t.xa.state == xaNone {
 		t.Rollback()
 	} else {

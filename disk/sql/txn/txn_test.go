@@ -31,6 +31,7 @@ func (f *fixture) logf(format string, args ...any) {
 	f.log = append(f.log, fmt.Sprintf(format, args...))
 }
 func (f *fixture) CheckCommit() error       { return f.refusal }
+func (f *fixture) AwaitCommit() error       { return nil }
 func (f *fixture) RollsBackOnTimeout() bool { return false }
 func (f *fixture) Warn(*errno.Error)        { f.logf("warning") }
 
@@ -183,6 +184,14 @@ func TestXABranchCannotCommitAfterDeadlock(t *testing.T) {
 		}
 		f.expect(t, "begin(RR) rollback begin(RR) rollback", false)
 	}
+}
+
+func TestXABranchCannotCommitAfterRollback(t *testing.T) {
+	f := newFixture(&XARegistry{})
+	f.ExecXA(&ast.XA{Action: ast.XAStart}, false)
+	f.insert(nil)
+	f.Rollback()
+	expectCode(t, f.ExecXA(&ast.XA{Action: ast.XAEnd}, false), errno.XaRbrollback)
 }
 
 func TestOnlyOneSessionGetsAnXID(t *testing.T) {

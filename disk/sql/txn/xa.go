@@ -35,6 +35,9 @@ type XID struct {
 	GTRID, BQual string
 }
 
+// XIDOf returns the XID that a statement names.
+func XIDOf(q *ast.XA) XID { return XID{q.Format, string(q.Global), string(q.Branch)} }
+
 // An XARegistry holds the XA branches of all sessions. It is safe for concurrent use.
 type XARegistry struct {
 	mu  sync.Mutex
@@ -113,6 +116,22 @@ func (t *Txn) CheckNoXA() error {
 	return errno.New(errno.XaerRmfail, t.xa.state.String())
 }
 
+// CheckNoTransaction returns an error if the session has a transaction, and so may not end another session's branch.
+func (t *Txn) CheckNoTransaction() error {
+	if t.InXA() || t.InProgress() {
+		return errno.New(errno.XaerRmfail, t.xa.state.String())
+	}
+	return nil
+}
+
+// HasEndedXA reports whether the session's branch is idle or prepared.
+func (t *Txn) HasEndedXA() bool { return t.xa.state == xaIdle || t.xa.state == xaPrepared }
+
+// PreparedXID returns the XID of the session's branch, and whether that branch is prepared and can be committed.
+func (t *Txn) PreparedXID() (XID, bool) {
+	return t.xa.id, t.xa.state == xaPrepared && t.xa.failure == 0
+}
+
 // CheckXAAccess returns an error if the session's branch may no longer use tables, because it has ended or has been rolled back.
 func (t *Txn) CheckXAAccess(writes bool) error {
 	switch t.xa.guarded = true; {
@@ -133,7 +152,7 @@ func (t *Txn) ExecXA(q *ast.XA, tablesLocked bool) error {
 	if err := t.EndNonTransactional(); err != nil {
 		return err
 	}
-	id := XID{q.Format, string(q.Global), string(q.Branch)}
+	id := XIDOf(q)
 	next, err := t.xa.nextState(q, id, t.active || tablesLocked)
 	if err != nil {
 		return err
@@ -144,17 +163,35 @@ func (t *Txn) ExecXA(q *ast.XA, tablesLocked bool) error {
 	if t.xa.failure != 0 && q.Action != ast.XARollback {
 		return t.refuseFailedBranch(q.Action)
 	}
+	if t.xa.state == xaPrepared && q.Action == ast.XACommit {
+		if t.diskWrites > 0 {
+			if err := t.host.AwaitCommit(); err != nil {
+				return err
+			}
+		}
+		return t.EndPrepared(true)
+	}
 	t.xa.id = id
 	t.xa.moveTo(next)
 	switch q.Action {
 	case ast.XAStart:
-		t.activate(true)
+		return t.Begin(false)
 	case ast.XACommit:
 		return t.Commit()
 	case ast.XARollback:
 		return t.warnIfIncomplete(t.Rollback())
 	}
 	return nil
+}
+
+// EndPrepared commits or rolls back the prepared branch. Before a commit, the caller has called Host.AwaitCommit.
+func (t *Txn) EndPrepared(commit bool) error {
+	if t.xa.moveTo(xaNone); !commit {
+		return t.warnIfIncomplete(t.Rollback())
+	}
+	t.prepared = true
+	defer func() { t.prepared = false }()
+	return t.Commit()
 }
 
 // moveTo changes the state of a registered branch. xaNone unregisters it.
