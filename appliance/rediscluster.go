@@ -266,7 +266,7 @@ func (p *redisPart) openTrusted(resp3 bool) func(int, wire.Peer) wire.Session {
 func (p *redisPart) clusterNodes() (cluster string, nodes []forward.RedisNode) {
 	s := p.node.member.State()
 	for _, m := range s.Members {
-		nodes = append(nodes, forward.RedisNode{ID: m.ID, Address: m.Redis, Alive: !m.Down})
+		nodes = append(nodes, forward.RedisNode{ID: m.ID, Address: m.Redis, Alive: !m.Down, Generation: m.Generation})
 	}
 	return s.Cluster, nodes
 }

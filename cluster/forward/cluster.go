@@ -107,6 +107,7 @@ type loop struct {
 	reply   int // size of the largest recent reply
 
 	scripts    sentScripts
+	owners     ownerList
 	publishing atomic.Int64   // bytes of published messages that are in flight; see Publish
 	unwritten  []*link.Client // clients with unflushed requests
 

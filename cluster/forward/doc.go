@@ -9,7 +9,8 @@
 //
 // All requests of one read are sent together, in one batch per node. When the last reply arrives, the
 // connection resumes and the replies are written in request order. Retries after a failover or a slot move
-// are in pipeline.go. A multi-key get becomes one request per node (multiget.go).
+// are in pipeline.go. A multi-key get becomes one request per node (multiget.go), and so does a request that concerns
+// all keys (keyspace.go).
 //
 // Clients that speak Redis Cluster receive MOVED redirections (redis.go). Other Redis clients see one
 // keyspace through a proxy (relay.go, merge.go). Blocking commands and WATCH each use a dedicated connection and
@@ -59,10 +60,10 @@
 //     request's remaining bytes.
 //  2. Replies are written in request order.
 //  3. Input that cannot be parsed goes to the local session, which produces the error.
-//  4. A request is retried only if it was not executed or is read-only.
+//  4. A request is retried only if it was not executed, is read-only, or is a flush that no node is still executing.
 //  5. A memcache client's requests for one key are executed in request order. Within a turn they take the same path
 //     (session.isHere), and a node refuses those that follow a refused one (link.Target.Follows). A read is not
-//     retried after a later write, and flush_all begins a new turn.
+//     retried after a later write, and flush_all has its own turn.
 //  6. A memcache request reads or changes a key only in a turn of the loop that began while this node served the key's
 //     slot (moved.go).
 //

@@ -2,6 +2,7 @@ package forward
 
 import (
 	"bytes"
+	"math/rand/v2"
 	"strconv"
 
 	"github.com/pandabeardb/panda/cluster/link"
@@ -25,6 +26,7 @@ const (
 	mergeSkip             // drops the replies that precede the reply to EXEC
 	mergeCounts           // adds the counts in arrays of names and counts
 	mergeUnion            // concatenates arrays without duplicates
+	mergeRandom           // picks one of the replies that are not null
 )
 
 // writeRedis merges the parts' replies and writes the result.
@@ -54,6 +56,8 @@ func writeRedis(out *wire.Out, parts []*part) {
 		ok = writeCounts(&w, parts)
 	case mergeUnion:
 		ok = writeUnion(&w, parts)
+	case mergeRandom:
+		w.Buf = append(w.Buf, pickReply(parts)...)
 	case mergeScan:
 		ok = first.writeScan(&w)
 	case mergeSkip:
@@ -139,6 +143,19 @@ func writeUnion(w *resp.Writer, parts []*part) bool {
 	return true
 }
 
+// pickReply returns the reply to RANDOMKEY.
+func pickReply(parts []*part) []byte {
+	reply, n := parts[0].call.Reply, 0
+	for _, p := range parts {
+		if b := p.call.Reply; b[0] == '$' && !bytes.HasPrefix(b, []byte("$-1")) {
+			if n++; rand.IntN(n) == 0 {
+				reply = b
+			}
+		}
+	}
+	return reply
+}
+
 // redisError returns the error reply for a part, or nil if it succeeded.
 func (p *part) redisError() []byte {
 	switch reply := p.call.Reply; {
@@ -191,9 +208,9 @@ func (p *part) writeScan(w *resp.Writer) bool {
 		return false
 	}
 	if cursor != 0 {
-		cursor |= uint64(p.node) << scanShift
+		cursor |= p.scan.same
 	} else {
-		cursor = uint64(p.next) << scanShift
+		cursor = p.scan.next
 	}
 	w.Array(2)
 	w.BulkString(resp.FormatCursor(cursor))

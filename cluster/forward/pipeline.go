@@ -25,7 +25,14 @@ type turn struct {
 	askedMS   int64          // when requests were last sent
 	dedicated bool           // the turn has a single request, which may block or needs its own remote session
 	late      bool           // the retry period was restarted because a node was silent; see silentMS
+
+	// For a request that concerns all keys (keyspace.go): the table by which it was sent, and how to send it by another.
+	table  *route.Table
+	resend func(*route.Table)
 }
+
+// isExclusive reports whether there is a turn that takes no further requests.
+func (t *turn) isExclusive() bool { return t != nil && (t.dedicated || t.resend != nil) }
 
 // A part is a reply, or a piece of one.
 type part struct {
@@ -55,7 +62,7 @@ type part struct {
 	blocking *blockedCommand // set if the request is a blocking command
 	node     route.NodeID    // for mergeKeys and mergeScan: only the keys that part.table assigns to this node ID are returned
 	table    *route.Table
-	next     route.NodeID // for mergeScan: the next node; 0: none
+	scan     scanPosition // for mergeScan
 }
 
 // Texts of errors that only a cluster has.
@@ -121,6 +128,13 @@ const (
 
 // recycleTurn keeps a turn and its parts for reuse.
 func (l *loop) recycleTurn(t *turn) {
+	l.recycleParts(t)
+	if t.table, t.resend = nil, nil; len(l.turns) < turnsKept {
+		l.turns = append(l.turns, t)
+	}
+}
+
+func (l *loop) recycleParts(t *turn) {
 	for _, p := range t.parts {
 		l.recordReplySize(p.size)
 		if len(l.parts) == partsKept {
@@ -139,9 +153,6 @@ func (l *loop) recycleTurn(t *turn) {
 	}
 	clear(t.parts)
 	t.parts = t.parts[:0]
-	if len(l.turns) < turnsKept {
-		l.turns = append(l.turns, t)
-	}
 }
 
 // drop releases the items pinned by local replies.
@@ -201,6 +212,9 @@ func (s *session) retryTurn(nowMS int64) (waits bool) {
 	if abandonOvertakenReads(t.parts, map[uint16]bool{}); !slices.ContainsFunc(t.parts, (*part).canRetry) {
 		return false
 	}
+	if t.resend != nil && slices.ContainsFunc(t.parts, (*part).isInDoubt) { // a flush that runs late could remove later writes
+		return false
+	}
 	changes := s.loop.cluster.changes.Load()
 	if nowMS < t.nextMS && changes == t.seen {
 		s.wakeLater()
@@ -208,8 +222,14 @@ func (s *session) retryTurn(nowMS int64) (waits bool) {
 	}
 	t.nextMS, t.seen, t.askedMS = nowMS+retryEvery, changes, nowMS
 	t.batch.Begin()
-	for _, p := range t.parts {
-		s.retry(table, p, nowMS)
+	if t.resend != nil && t.table != table {
+		s.loop.recycleParts(t)
+		t.table = table
+		t.resend(table)
+	} else {
+		for _, p := range t.parts {
+			s.retry(table, p, nowMS)
+		}
 	}
 	s.flush()
 	if t.batch.End() { // no request could be sent
@@ -241,6 +261,9 @@ func (p *part) isRefused() bool {
 	}
 	return p.call.State == link.Moved && p.canRetry()
 }
+
+// isInDoubt reports whether the request is a write that may have been executed, or may still be.
+func (p *part) isInDoubt() bool { return p.call.State == link.Failed && !p.reads }
 
 func (s *session) retry(table *route.Table, p *part, nowMS int64) {
 	if !p.canRetry() {
@@ -308,9 +331,9 @@ func (p *part) canRetry() bool {
 	}
 	switch p.call.State {
 	case link.Moved, link.Unsent:
-		return !p.isLocal && !p.mute && !p.target.Anywhere
+		return !p.isLocal && !p.target.Anywhere
 	case link.Failed:
-		return !p.isLocal && !p.mute && !p.target.Anywhere && p.reads
+		return !p.isLocal && !p.target.Anywhere && p.reads
 	}
 	return false
 }

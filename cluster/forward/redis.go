@@ -21,6 +21,8 @@ type RedisNode struct {
 	ID      route.NodeID
 	Address string // host:port; empty if the node does not serve Redis
 	Alive   bool
+
+	Generation int64 // changes when the node restarts
 }
 
 // A LocalRedisSession is a Redis client's session on this node.
@@ -130,7 +132,7 @@ func (s *redisSession) Feed(in []byte, out *wire.Out) (n int, next wire.Next) {
 		s.hasUnread = s.hasUnread || len(in) > 0
 		return 0, s.relay.wait(out)
 	}
-	for next = s.feedLocal(out); s.canContinue(next) && s.pending == nil && (s.relay.turn == nil || !s.relay.turn.dedicated); {
+	for next = s.feedLocal(out); s.canContinue(next) && s.pending == nil && !s.relay.turn.isExclusive(); {
 		if out.Full() {
 			return n, s.endRelay(wire.Full, out)
 		}

@@ -7,7 +7,6 @@ import (
 	"github.com/pandabeardb/panda/cluster/route"
 	"github.com/pandabeardb/panda/wire"
 	"github.com/pandabeardb/panda/wire/redis/command"
-	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
 // Redis clients that do not speak Redis Cluster see one keyspace. A request goes to the owner of its keys. Some
@@ -31,7 +30,7 @@ const (
 
 // broadcastCommands maps the commands that run on all nodes to how their replies are merged.
 var broadcastCommands = map[string]mergeKind{
-	"flushall": mergeSame, "flushdb": mergeSame, "publish": mergeSum, "spublish": mergeSum, "dbsize": mergeSum, "keys": mergeKeys,
+	"publish": mergeSum, "spublish": mergeSum,
 	"script|load": mergeSame, "script|flush": mergeSame, "function|load": mergeSame, "function|delete": mergeSame, "function|flush": mergeSame, "function|restore": mergeSame,
 	"pubsub|numsub": mergeCounts, "pubsub|shardnumsub": mergeCounts, "pubsub|numpat": mergeSum, "pubsub|channels": mergeUnion, "pubsub|shardchannels": mergeUnion,
 }
@@ -68,8 +67,14 @@ func (s *redisSession) tryRelay(row *command.Spec, args [][]byte, out *wire.Out)
 	if s.multi {
 		return s.relayQueued(table, row, args, out)
 	}
+	if how, spans := keyspaceCommands[row.Name]; spans && s.proxy {
+		return s.relay.turn == nil && s.relayKeyspace(table, row, how, args, out)
+	}
 	how, broadcasts := broadcastCommands[row.Name]
-	if t := s.relay.turn; (broadcasts || row.Name == "scan") && t != nil && !t.parts[len(t.parts)-1].target.Anywhere {
+	if row.Name == "dbsize" {
+		how, broadcasts = mergeSum, true
+	}
+	if t := s.relay.turn; broadcasts && t != nil && !t.parts[len(t.parts)-1].target.Anywhere {
 		return false // it must not overtake a request that runs on another node, or is retried
 	}
 	if broadcasts {
@@ -79,9 +84,6 @@ func (s *redisSession) tryRelay(row *command.Spec, args [][]byte, out *wire.Out)
 	if row.Name == "info" && len(args) > 1 && command.Equal(args[1], command.EveryNode) {
 		s.relayAll(table, row, mergeList, args, out)
 		return true
-	}
-	if row.Name == "scan" {
-		return s.relayScan(table, args, out)
 	}
 	var ok bool
 	if s.keys, ok = row.AppendKeys(s.keys[:0], args); !ok || len(s.keys) == 0 {
@@ -158,11 +160,16 @@ func appendRequest(b []byte, args ...[]byte) []byte {
 
 // relayPart adds a part for a single-slot request to the turn.
 func (s *redisSession) relayPart(table *route.Table, row *command.Spec, slot uint16, out *wire.Out) *part {
+	s.relay.begin(out)
+	return s.newRelayPart(table, row, slot)
+}
+
+// newRelayPart is like relayPart, for a turn that has begun.
+func (s *redisSession) newRelayPart(table *route.Table, row *command.Spec, slot uint16) *part {
 	s.relay.protocol = Redis2
 	if s.localSession.Modern() {
 		s.relay.protocol = Redis3
 	}
-	s.relay.begin(out)
 	p := s.relay.newPart(table, &request{slot: slot, reads: row != nil && onlyReads(row)})
 	p.redis, p.quiet = true, s.silent
 	return p
@@ -189,47 +196,28 @@ func (s *redisSession) relaySplit(table *route.Table, row *command.Spec, how mer
 // relayAll sends a request to all nodes.
 func (s *redisSession) relayAll(table *route.Table, row *command.Spec, how mergeKind, args [][]byte, out *wire.Out) {
 	nodes := s.liveNodes()
-	if !s.proxy && row.Name == "dbsize" { // a Redis Cluster client adds up the counts of all nodes itself
+	if row.Name == "dbsize" { // a Redis Cluster client adds up the counts of all nodes itself
 		nodes = []route.NodeID{s.cluster.env.Self()}
 	}
 	for i, id := range nodes {
 		p := s.relayPart(table, nil, 0, out)
-		p.target.Anywhere, p.node, p.table = true, id, table
+		p.target.Anywhere = true
 		if i == 0 {
 			p.merge, p.partCount = how, len(nodes)
 		}
-		if p.text = appendRequest(p.text, args...); row.Name == "dbsize" {
-			p.text = append(p.text[:0], s.env.Count...)
-			p.target.Protocol, p.target.Stream = s.env.CountProtocol, uint32(s.env.CountProtocol)*streamsOf
-		}
+		s.setNodeRequest(p, row, args)
 		s.relay.sendPart(p, id)
 	}
 }
 
-// scanShift is the bit position of the node ID in a cluster-wide SCAN cursor.
-const scanShift = 48
-
-// relayScan sends SCAN to the node named in its cursor, or to the first node for a new scan.
-func (s *redisSession) relayScan(table *route.Table, args [][]byte, out *wire.Out) bool {
-	cursor, ok := resp.ParseCursor(args[1])
-	if !ok {
-		return false // the local session reports the error
+// setNodeRequest sets a part's text to a request without keys. DBSIZE is replaced, because it would count replicas.
+func (s *redisSession) setNodeRequest(p *part, row *command.Spec, args [][]byte) {
+	if row.Name != "dbsize" {
+		p.text = appendRequest(p.text, args...)
+		return
 	}
-	nodes := s.liveNodes()
-	id := route.NodeID(cursor >> scanShift)
-	if id == 0 {
-		id = nodes[0]
-	}
-	p := s.relayPart(table, nil, 0, out)
-	p.target.Anywhere, p.node, p.table, p.merge, p.partCount = true, id, table, mergeScan, 1
-	if i := slices.Index(nodes, id); i >= 0 && i+1 < len(nodes) {
-		p.next = nodes[i+1]
-	}
-	args = slices.Clone(args)
-	args[1] = []byte(resp.FormatCursor(cursor & (1<<scanShift - 1)))
-	p.text = appendRequest(p.text, args...)
-	s.relay.sendPart(p, id)
-	return true
+	p.text = append(p.text, s.env.Count...)
+	p.target.Protocol, p.target.Stream = s.env.CountProtocol, uint32(s.env.CountProtocol)*streamsOf
 }
 
 // liveNodes returns the live nodes in a stable order.

@@ -56,26 +56,15 @@ func (s *session) routeKeys(table *route.Table, r *request) {
 
 // send sends a request to the nodes that execute it. `text` holds the request's bytes.
 func (s *session) send(table *route.Table, r *request, text []byte, out *wire.Out) {
-	t, env := s.begin(out), &s.loop.cluster.env
-	switch r.action {
-	case runAtOwners:
+	if r.action == runOnAll {
+		s.sendFlush(table, *r, text, out)
+		return
+	}
+	if s.begin(out); r.action == runAtOwners {
 		s.sendMultiGet(table, r, out)
 		return
-	case runOnAll:
-		for _, node := range env.Others() {
-			p := s.newPart(table, r)
-			p.mute, p.list, p.target.Anywhere = true, true, true
-			p.text = append(p.text, text...)
-			s.sendPart(p, node)
-		}
-		if !s.needsLink(r) {
-			s.runLocally(t.localOut(s.loop, out), text)
-			return
-		}
-		r.node = env.Self()
 	}
 	p := s.newPart(table, r)
-	p.target.Anywhere = r.action == runOnAll
 	p.text = append(p.text, text...)
 	s.sendPart(p, r.node)
 }

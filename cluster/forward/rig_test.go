@@ -43,6 +43,9 @@ type rig struct {
 	elapsed    atomic.Int64
 	adjust     []func(*Env)
 	directives []conf.Directive // of redis.conf
+
+	isThirdDown atomic.Bool  // Redis sessions see node 3 as dead
+	restarts    atomic.Int64 // the generation of node 3
 }
 
 type node struct {
@@ -158,7 +161,7 @@ func (r *rig) assemble(id route.NodeID) *netio.Server {
 			Open:  func(loop int, peer wire.Peer) LocalRedisSession { return rs.Open(loop, peer).(LocalRedisSession) },
 			Proxy: func() bool { return proxy }, OneOwner: func() bool { return false },
 			Nodes: func() (string, []RedisNode) {
-				return "test", []RedisNode{{1, "one:6379", true}, {2, "two:6379", true}, {3, "", true}}
+				return "test", []RedisNode{{1, "one:6379", true, 0}, {2, "two:6379", true, 0}, {3, "", !r.isThirdDown.Load(), r.restarts.Load()}}
 			},
 		}
 		return listen(func(loop int, peer wire.Peer) wire.Session { return n.cluster.OpenRedis(env, loop, peer) })

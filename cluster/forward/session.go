@@ -150,6 +150,9 @@ func (s *session) Feed(in []byte, out *wire.Out) (n int, next wire.Next) {
 // replies.
 func (s *session) request(table *route.Table, in []byte, out *wire.Out) (used int) {
 	switch {
+	case s.turn.isExclusive():
+		s.blocked = true
+		return 0
 	case s.skip > 0:
 		used = min(s.skip, len(in))
 		s.skip -= used

@@ -102,6 +102,7 @@ type Target struct {
 	Last     bool  // this is the stream's last request
 	Anywhere bool  // the request is for the node, not for a slot
 	Many     bool  // the request also uses other slots
+	AllSlots bool  // the request uses all slots that the node owns in the epoch, and can be repeated; Slot is one of them
 	Follows  bool  // the request continues the chain of the Client's previous request; otherwise it begins a chain
 }
 
@@ -144,6 +145,9 @@ func (c *Client) append(number uint32, t Target, parts [][]byte) {
 	}
 	if t.Many {
 		head.flags |= flagMany
+	}
+	if t.AllSlots {
+		head.flags |= flagMany | flagAllSlots
 	}
 	if t.Follows {
 		head.flags |= flagFollows

@@ -40,8 +40,8 @@
 //
 //  1. Each Call ends exactly once: with a complete reply, or as Moved, Unsent or Failed.
 //  2. The requests of one stream run in the order in which they were sent.
-//  3. A Call that is Unsent or Moved was not executed, or only so far that it can safely run again (Abandoner). A
-//     Failed Call may or may not have been executed.
+//  3. A Call that is Unsent or Moved was not executed, or only so far that it can safely run again (Abandoner,
+//     Target.AllSlots). A Failed Call may or may not have been executed.
 //  4. A chain is a series of requests that one client has pipelined (Target.Follows). It uses a single connection.
 //     After a Call that is Unsent, the rest of its chain is Unsent. After one that is Moved, the chain's later requests
 //     for the same slot are Moved (chain.go). Retrying in the original order therefore keeps each slot's order.

@@ -18,6 +18,7 @@ const (
 	flagDedicated             // the connection has no other stream, so its session may block indefinitely
 	flagTunnel                // the connection becomes a tunnel
 	flagFollows               // the request continues the chain of the previous request
+	flagAllSlots              // with flagMany: the request is also refused if the table has changed while it ran
 )
 
 // Reply flags.

@@ -261,6 +261,9 @@ func (s *session) after(next wire.Next, used, unused int, out *wire.Out) (int, w
 		s.endReply(out, flagMore)
 		return used, passOn(next)
 	}
+	if s.head.flags&flagAllSlots != 0 && s.flags&flagMoved == 0 && !s.accepts(&s.head) {
+		s.flags |= flagMoved
+	}
 	s.endReply(out, 0)
 	s.busy = false
 	if s.head.flags&flagLast != 0 {

@@ -85,9 +85,9 @@ func randomKey(c *command.Call) {
 		w.space.SetTime(c.NowMS)
 	}
 	var found []string
-	owns, hides := w.ownSlots()
+	owns, _ := w.ownSlots() // a forwarding node cannot filter a single key
 	look := func(name []byte, _ object.Type) {
-		if !hides || owns(slots.Of(name)) {
+		if owns == nil || owns(slots.Of(name)) {
 			found = append(found, string(name))
 		}
 	}
