@@ -78,11 +78,10 @@ func (s *session) closeDedicated(d *dedicatedLink) {
 }
 
 // dedicatedPart begins a turn of one request on the dedicated connection.
-func (s *redisSession) dedicatedPart(table *route.Table, row *command.Spec, args [][]byte, slot uint16, out *wire.Out) *part {
+func (s *redisSession) dedicatedPart(table *route.Table, row *command.Spec, slot uint16, out *wire.Out) *part {
 	p := s.relayPart(table, row, slot, out)
 	s.relay.turn.dedicated = true
 	p.target.Stream = dedicatedStream
-	p.text = appendRequest(p.text, args...)
 	return p
 }
 
@@ -93,19 +92,24 @@ func mayBlock(row *command.Spec, args [][]byte) bool {
 
 // blockAt returns the position of the timeout among the arguments of XREAD, or 0 if there is none.
 func blockAt(args [][]byte) int {
-	i := slices.IndexFunc(args, func(a []byte) bool { return command.Equal(a, "block") })
-	if i < 0 || i+1 >= len(args) {
-		return 0
+	for i := 1; i+1 < len(args) && !command.Equal(args[i], "streams"); i++ {
+		if command.Equal(args[i], "block") {
+			return i + 1
+		}
+		if command.Equal(args[i], "group") {
+			i += 2
+		}
 	}
-	return i + 1
+	return 0
 }
 
-// A blockedCommand is a command blocked on another node, kept so that it can be resent with its remaining timeout.
+// A blockedCommand is a blocked command, kept so that it can continue on another node with its remaining timeout.
 type blockedCommand struct {
 	args    [][]byte
 	at      int     // position of the timeout argument
 	unit    float64 // the timeout argument's unit, in ms
 	sinceMS int64
+	ends    []streamEnd // of an XREAD on another node
 }
 
 func newBlockedCommand(row *command.Spec, args [][]byte, nowMS int64) *blockedCommand {
@@ -119,13 +123,62 @@ func newBlockedCommand(row *command.Spec, args [][]byte, nowMS int64) *blockedCo
 	return w
 }
 
-func (w *blockedCommand) appendRemaining(b []byte, nowMS int64) []byte {
+// remaining returns the command's arguments with the remaining timeout.
+func (w *blockedCommand) remaining(nowMS int64) [][]byte {
 	args := slices.Clone(w.args)
 	if f, err := strconv.ParseFloat(string(args[w.at]), 64); err == nil && f > 0 {
 		left := max(f*w.unit-float64(nowMS-w.sinceMS), 1)
 		args[w.at] = strconv.AppendFloat(nil, left/w.unit, 'f', -1, 64)
 	}
-	return appendRequest(b, args...)
+	return args
+}
+
+// A streamEnd stands for a "$" among the arguments of XREAD. If a retry still had "$", the client would miss the entries
+// that were added since the first attempt. Each attempt is therefore preceded by a request for the stream's last entry,
+// until one of them is answered.
+type streamEnd struct {
+	key, id int   // positions in the arguments
+	query   *part // nil: not sent yet
+}
+
+// findStreamEnds takes the keys of an XREAD.
+func (w *blockedCommand) findStreamEnds(keys []command.KeyRef) {
+	for _, k := range keys {
+		if id := int(k.Arg) + len(keys); id < len(w.args) && string(w.args[id]) == "$" {
+			w.ends = append(w.ends, streamEnd{key: int(k.Arg), id: id})
+		}
+	}
+}
+
+// lastID returns the ID of the stream's last entry, or nil if the query has failed.
+func (e *streamEnd) lastID() []byte {
+	if e.query == nil || e.query.call.State != link.Answered {
+		return nil
+	}
+	switch entries, ok := e.query.elements(); {
+	case ok && len(entries) == 0:
+		return []byte("0-0")
+	case ok && len(entries[0].Values) > 0:
+		return entries[0].Values[0].Text
+	}
+	return nil
+}
+
+// sendBlocking sends a blocking command, for the first time or again.
+func (s *session) sendBlocking(p *part, node route.NodeID, args [][]byte) {
+	w := p.blocking
+	for i := range w.ends {
+		e := &w.ends[i]
+		if id := e.lastID(); id != nil {
+			args[e.id] = id
+			continue
+		}
+		e.query = &part{target: p.target, text: s.loop.cluster.appendOwnRequest(nil, "XREVRANGE", args[e.key], []byte("+"), []byte("-"), []byte("COUNT"), []byte("1"))}
+		e.query.call.Batch = &s.turn.batch
+		s.sendPart(e.query, node)
+	}
+	p.text = appendRequest(p.text[:0], args...)
+	s.sendPart(p, node)
 }
 
 func cloneArgs(args [][]byte) [][]byte {
@@ -137,9 +190,9 @@ func cloneArgs(args [][]byte) [][]byte {
 }
 
 // trackBlocking remembers a command that may block in the local session.
-func (s *redisSession) trackBlocking(row *command.Spec, args [][]byte) {
+func (s *redisSession) trackBlocking(row *command.Spec, args [][]byte, nowMS int64) {
 	if mayBlock(row, args) && !s.multi {
-		s.blocked = cloneArgs(args)
+		s.blocked = newBlockedCommand(row, args, nowMS)
 		s.cluster.waiting.Add(s.relay.loop.id, s.relay.fd)
 	}
 }
@@ -152,7 +205,7 @@ func (s *redisSession) endWaiting() {
 }
 
 // hasMoved reports whether a command blocked on this node must run again, because its keys have a new owner.
-func (s *redisSession) hasMoved() bool {
+func (s *redisSession) hasMoved(nowMS int64) bool {
 	if s.blocked == nil {
 		return false
 	}
@@ -160,13 +213,15 @@ func (s *redisSession) hasMoved() bool {
 		s.endWaiting()
 		return false
 	}
-	row, table := s.localSession.Command(s.blocked), s.cluster.env.Router.Load()
-	keys, ok := row.AppendKeys(s.keys[:0], s.blocked)
+	args, resolved := s.blocked.args, s.localSession.Blocked()
+	row, table := s.localSession.Command(args), s.cluster.env.Router.Load()
+	keys, ok := row.AppendKeys(s.keys[:0], args)
 	s.keys = keys
-	if !ok || len(keys) == 0 || table == nil || table.Owner(route.Slot(s.blocked[keys[0].Arg])) == s.cluster.env.Self() || !s.localSession.GiveUp() {
+	if !ok || len(keys) == 0 || table == nil || table.Owner(route.Slot(args[keys[0].Arg])) == s.cluster.env.Self() || !s.localSession.GiveUp() {
 		return false
 	}
-	s.pending = s.blocked
+	s.blocked.args = resolved
+	s.pending = s.blocked.remaining(nowMS)
 	s.endWaiting()
 	return true
 }
@@ -220,8 +275,8 @@ func (s *redisSession) relayWatch(table *route.Table, row *command.Spec, args []
 		return false
 	}
 	w.lost = w.lost || w.count > 1 && w.away == nil
-	p := s.dedicatedPart(table, row, args, slot, out)
-	p.watch = &s.relay.watch
+	p := s.dedicatedPart(table, row, slot, out)
+	p.watch, p.text = &s.relay.watch, appendRequest(p.text, args...)
 	s.relay.sendPart(p, table.Owner(slot))
 	return true
 }

@@ -283,7 +283,8 @@ func (s *session) retry(table *route.Table, p *part, nowMS int64) {
 		p.watch.lost = true
 	}
 	if p.blocking != nil {
-		p.text = p.blocking.appendRemaining(p.text[:0], nowMS)
+		s.sendBlocking(p, table.Owner(p.target.Slot), p.blocking.remaining(nowMS))
+		return
 	}
 	s.sendPart(p, table.Owner(p.target.Slot))
 }

@@ -32,6 +32,7 @@ type LocalRedisSession interface {
 	wire.Buffering
 	link.Postponer
 	Postponed() [][]byte       // the request that Withdraw would cancel
+	Blocked() [][]byte         // the command that GiveUp would cancel, with IDs in place of XREAD's "$"
 	Known() bool               // the client is authenticated
 	Waits() bool               // a request is blocked; further input is left unread
 	Partial() bool             // the session holds the beginning of a long request
@@ -103,8 +104,8 @@ type redisSession struct {
 	silent        bool         // the current request gets no reply
 	proxy         bool         // the client sees one keyspace
 	relay         *relay
-	pending       [][]byte // a request that runs once all earlier requests are answered
-	blocked       [][]byte // a request that may be blocked in the local session
+	pending       [][]byte        // a request that runs once all earlier requests are answered
+	blocked       *blockedCommand // a request that may be blocked in the local session
 }
 
 // OpenRedis creates the session for a new Redis connection.
@@ -325,7 +326,7 @@ func (s *redisSession) dispatch(args [][]byte, out *wire.Out) {
 		return
 	}
 	if s.proxy {
-		s.trackBlocking(row, args)
+		s.trackBlocking(row, args, out.NowMS)
 		s.queueLocal(args)
 		return
 	}
@@ -334,7 +335,7 @@ func (s *redisSession) dispatch(args [][]byte, out *wire.Out) {
 		out.Buf = append(out.Buf, answer...)
 		return
 	}
-	s.trackBlocking(row, args)
+	s.trackBlocking(row, args, out.NowMS)
 	s.queueLocal(args)
 }
 
@@ -421,7 +422,7 @@ func (s *redisSession) Resume(out *wire.Out) wire.Next {
 	if s.isWhole() {
 		return s.resumeWhole(out)
 	}
-	if s.withdrawPostponed() || s.hasMoved() {
+	if s.withdrawPostponed() || s.hasMoved(out.NowMS) {
 		next := s.endRelay(s.runPending(out), out)
 		if !s.relay.waits && s.hasUnread && s.canContinue(next) {
 			s.hasUnread, next = false, wire.More

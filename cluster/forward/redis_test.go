@@ -112,6 +112,7 @@ func (r *rig) move(key string, to route.NodeID) {
 	for _, n := range r.nodes[1:] {
 		n.router.Store(next)
 		n.cluster.Changed()
+		n.wakeLinks()
 	}
 }
 

@@ -112,9 +112,11 @@ func (s *redisSession) tryRelay(row *command.Spec, args [][]byte, out *wire.Out)
 		if here || s.relay.turn != nil {
 			return false // the request runs after all earlier requests are answered
 		}
-		p := s.dedicatedPart(table, row, args, slot, out)
-		p.blocking, p.reads = newBlockedCommand(row, args, out.NowMS), true
-		s.relay.sendPart(p, owner)
+		p := s.dedicatedPart(table, row, slot, out)
+		if p.blocking, p.reads = newBlockedCommand(row, args, out.NowMS), true; row.Name == "xread" {
+			p.blocking.findStreamEnds(s.keys)
+		}
+		s.relay.sendBlocking(p, owner, args)
 		return true
 	}
 	p := s.relayPart(table, row, slot, out)

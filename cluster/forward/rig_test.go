@@ -49,11 +49,12 @@ type rig struct {
 }
 
 type node struct {
-	router  route.Router
-	cluster *Cluster
-	dial    atomic.Pointer[link.Dialer] // replaces the dialer for connections to this node; if nil, connections succeed
-	closed  atomic.Bool                 // the node serves none of its slots
-	refuses atomic.Pointer[func() bool] // if set, called on the node's loop whenever it decides whether it serves a slot
+	router    route.Router
+	cluster   *Cluster
+	wakeLinks func()                      // resumes the blocked requests of other nodes
+	dial      atomic.Pointer[link.Dialer] // replaces the dialer for connections to this node; if nil, connections succeed
+	closed    atomic.Bool                 // the node serves none of its slots
+	refuses   atomic.Pointer[func() bool] // if set, called on the node's loop whenever it decides whether it serves a slot
 
 	links                     string // addresses
 	memcache, proxy, redirect string
@@ -151,6 +152,7 @@ func (r *rig) assemble(id route.NodeID) *netio.Server {
 			Redis3:  func(loop int, p wire.Peer) wire.Session { return rs.OpenTrusted(loop, p, true) },
 		},
 	}
+	n.wakeLinks = func() { links.Waiting.Each(server.ResumeOne) }
 	listen := func(open func(int, wire.Peer) wire.Session) string {
 		addr, err := server.Listen(netio.Listener{Network: "tcp4", Address: "127.0.0.1:0", Open: open})
 		check(t, err)

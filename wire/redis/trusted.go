@@ -56,6 +56,15 @@ func (s *session) Withdraw() [][]byte {
 	return s.forgetPostponed()
 }
 
+// Blocked returns the arguments with which the blocked command would run again, or nil. Other loops may use them until
+// GiveUp has succeeded.
+func (s *session) Blocked() [][]byte {
+	if s.waiter == nil {
+		return nil
+	}
+	return s.waiter.args
+}
+
 // MayRunQueued reports whether the user's current rules allow all commands of the client's transaction.
 func (s *session) MayRunQueued() bool {
 	return s.tx == nil || s.user.Free() || !slices.ContainsFunc(s.tx.commands, func(q queued) bool { return s.forbidden(q.row, q.args, "multi") != "" })
