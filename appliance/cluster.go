@@ -41,7 +41,7 @@ type clusterPart struct {
 
 	confirmed       atomic.Uint64 // the barrier for replies that wait for all replicas
 	sentinelAddress atomic.Pointer[string]
-	counting        atomic.Pointer[memcache.Server] // supplies the request counts; nil: not serving yet
+	counting        atomic.Pointer[memcache.Server] // supplies the request counts and a pending flush_all; nil: not serving yet
 	subscribers     atomic.Pointer[redis.Server]    // its SlotsChanged is called for each new slot table; nil: not serving Redis yet
 }
 
@@ -92,7 +92,7 @@ func (n *Node) openCluster() error {
 		},
 		Queries: map[string]func([]byte) ([]byte, error){
 			keytables.QueryName: n.answerKeyScan, queryDefinitions: n.redis.answerDefinitions, queryConfirm: n.answerConfirm, querySyncLog: n.answerSyncLog,
-			sqlcluster.QueryDatabases: p.shards.AnswerDatabases, queryLogins: n.answerLogins,
+			sqlcluster.QueryDatabases: p.shards.AnswerDatabases, queryLogins: n.answerLogins, queryDelayedFlush: n.answerDelayedFlush,
 		},
 		LedShards: p.shards.LedShards, OnGossip: p.shards.Changed, MySQLStatus: func(ctx context.Context) any { return p.shards.Status(ctx) },
 		Pause: func() time.Duration { return p.replica.LongestPause() }, Copied: func() int64 { return p.replica.Copied() }, Lost: func() int64 { return p.replica.Lost() },
@@ -197,7 +197,7 @@ func (n *Node) openReplica(m *member.Node) func(*topology.State) func() {
 	p := &n.clusterPart
 	env := replica.Env{
 		Store: n.store, Stream: n.effects, Loops: n.config.Loops, Router: &m.Router, Self: m.Self, Generation: m.Generation(), HasLog: n.keptCopies() != nil,
-		Dial: func(ctx context.Context, id route.NodeID) (net.Conn, error) { return dialMember(ctx, m, id) }, WaitTurns: p.turns.ended, WaitWoken: p.turns.woken, Wake: n.wakeWaiting, WakeLoop: n.net.Wake, ReportSynced: n.redis.reportSynced, ReportStale: m.ReportStale, Log: n.log,
+		Dial: func(ctx context.Context, id route.NodeID) (net.Conn, error) { return dialMember(ctx, m, id) }, WaitTurns: p.turns.ended, WaitWoken: p.turns.woken, Wake: n.wakeWaiting, WakeLoop: n.net.Wake, ReportSynced: n.reportSynced, ReportStale: m.ReportStale, Log: n.log,
 	}
 	env.Redeliver, env.MinCopies, env.RefuseWrites = n.redeliver, n.config.Cluster.MinCopies, n.refuseWrites
 	env.NeedsCluster = n.needsCluster()

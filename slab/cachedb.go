@@ -15,6 +15,7 @@ type cacheState struct {
 	separate atomic.Bool
 	used     atomic.Bool   // CacheDB may have items
 	changes  atomic.Uint32 // counts changes to the shards' cacheMarks
+	flushes  atomic.Uint32 // counts calls of FlushCache
 	shield   atomic.Uint32 // a Shield
 }
 
@@ -79,7 +80,7 @@ func (h *Handle) AdoptItem(k *Key, nowMS int64) {
 }
 
 // FlushCache invalidates the cache's items and leaves all other keys unchanged. It emits no Effect: the caller persists
-// CacheMarks, and each node of a cluster flushes separately.
+// and replicates CacheMarks.
 func (s *Store) FlushCache() {
 	for i := range s.shards {
 		sh := &s.shards[i]
@@ -94,6 +95,7 @@ func (s *Store) FlushCache() {
 		sh.mu.Unlock()
 	}
 	s.cache.changes.Add(1)
+	s.cache.flushes.Add(1)
 	s.noteFlush()
 	s.reportFlush()
 }
@@ -127,9 +129,15 @@ func (s *Store) CacheMarks() []uint64 {
 // CacheMarkChanges returns a counter that increases whenever CacheMarks changes.
 func (s *Store) CacheMarkChanges() uint32 { return s.cache.changes.Load() }
 
-// RestoreCacheMarks restores the marks that CacheMarks returned before a restart.
+// CacheFlushes returns the number of FlushCache calls.
+func (s *Store) CacheFlushes() uint32 { return s.cache.flushes.Load() }
+
+// RestoreCacheMarks applies the marks that CacheMarks returned before a restart, or on a slot's owner.
 func (s *Store) RestoreCacheMarks(marks []uint64) {
 	for slot, seq := range marks[:min(len(marks), Slots)] {
+		if seq == 0 {
+			continue
+		}
 		sh := &s.shards[uint16(slot)&s.shardMask]
 		sh.lock()
 		sh.markCache(uint16(slot), seq)

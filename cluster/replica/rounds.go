@@ -184,9 +184,10 @@ func (r *Replicator) rejects(slot uint16) bool {
 
 // applicable holds the records of a frame that must be applied.
 type applicable struct {
-	records []byte
-	flushes []byte
-	lost    int // changes from a node that no longer owns their slots
+	records    []byte
+	flushes    []byte
+	cacheMarks []byte // see cacheflush.go
+	lost       int    // changes from a node that no longer owns their slots
 }
 
 // filterRecords selects a frame's applicable records, in place. applyMu is held.
@@ -211,7 +212,7 @@ func (r *Replicator) filterRecords(kind byte, epoch uint64, b []byte) (f applica
 			return f, err
 		}
 		if what, stamp, _ := record.Peek(b); what == record.KindFlushAll {
-			if f.flushes, err = r.appendFlush(f.flushes, b, epoch); err != nil {
+			if err = r.addFlush(&f, b, epoch); err != nil {
 				return f, err
 			}
 		} else if r.followsGap(uint16(stamp&slotMask), epoch) {
@@ -233,18 +234,23 @@ func (r *Replicator) filterRecords(kind byte, epoch uint64, b []byte) (f applica
 	return f, nil
 }
 
-// appendFlush appends a flush record that covers only the slots owned by the node that issued the flush.
-func (r *Replicator) appendFlush(dst, b []byte, epoch uint64) ([]byte, error) {
-	all, _ := record.ParseChecked(b)
+// addFlush adds a flush to f, but only for the slots owned by the node that issued the flush.
+func (r *Replicator) addFlush(f *applicable, b []byte, epoch uint64) error {
+	all, isCache := parseFlush(b)
 	var marks []byte
-	for mark := range record.Marks(all.Value) {
+	for mark := range record.Marks(all) {
 		if slot := uint16(mark & slotMask); r.followsGap(slot, epoch) {
-			return nil, errGap
+			return errGap
 		} else if epoch >= r.minEpoch[slot] && !r.rejects(slot) {
 			marks = record.AppendMark(marks, mark)
 		}
 	}
-	return record.Append(dst, &record.Record{Kind: record.KindFlushAll, Value: marks}), nil
+	if isCache {
+		f.cacheMarks = append(f.cacheMarks, marks...)
+	} else {
+		f.flushes = appendFlushRecord(f.flushes, marks, false)
+	}
+	return nil
 }
 
 const (

@@ -36,9 +36,10 @@ type sender struct {
 	confirmedGroup record.Group  // the last confirmed group
 	confirmations  confirmations
 	watermark      pendingWatermark
-	batching       bool  // newer changes wait for a confirmation, see isBatching
-	replan         bool  // syncs must be planned again
-	unplanned      int64 // the value of closedCount when planSyncs last skipped a closed slot
+	cacheFlushes   uint32 // see sendCacheFlush
+	batching       bool   // newer changes wait for a confirmation, see isBatching
+	replan         bool   // syncs must be planned again
+	unplanned      int64  // the value of closedCount when planSyncs last skipped a closed slot
 
 	cutAt    time.Time    // see endStalls
 	lostUpTo record.Group // the last group that may have changes of slots that this node no longer owns
@@ -142,7 +143,7 @@ func (snd *sender) drain() (any bool) {
 		case lost:
 			snd.failRecipients()
 		case records == nil:
-			return any
+			return snd.sendCacheFlush() || any
 		default:
 			snd.sendDeliveries()
 			snd.send(records)
@@ -258,9 +259,9 @@ func (snd *sender) sendEarly() {
 
 // sendFlush sends each follower a flush record for the slots that the follower replicates from this node.
 func (snd *sender) sendFlush(b []byte) {
-	all, _ := record.ParseChecked(b)
+	all, isCache := parseFlush(b)
 	marks, early := map[interface{ add([]byte) }][]byte{}, false
-	for mark := range record.Marks(all.Value) {
+	for mark := range record.Marks(all) {
 		early = early || snd.isEarly(uint16(mark&slotMask))
 		if g := snd.routes[mark&slotMask]; g != nil {
 			for _, f := range g.followers {
@@ -274,8 +275,8 @@ func (snd *sender) sendFlush(b []byte) {
 	if early {
 		snd.early = append(snd.early, b...)
 	}
-	for to, value := range marks {
-		to.add(record.Append(nil, &record.Record{Kind: record.KindFlushAll, Value: value}))
+	for to, own := range marks {
+		to.add(appendFlushRecord(nil, own, isCache))
 	}
 }
 

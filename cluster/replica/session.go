@@ -311,6 +311,7 @@ func (s *session) applyRecords(kind byte, b []byte, nowMS int64) (lost int, err 
 	if err := errors.Join(l.players.Play(f.records, true), l.players.Play(f.flushes, true)); err != nil {
 		return 0, err
 	}
+	s.r.applyCacheMarks(f.cacheMarks)
 	s.r.logApplied(f.records, f.flushes)
 	if kind != frameItems {
 		s.r.advanceByRecords(f.records)

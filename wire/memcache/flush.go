@@ -78,6 +78,23 @@ func (s *Server) plan(second int64) {
 	s.keepState()
 }
 
+// PendingFlush returns the Unix second that a pending flush_all covers.
+func (s *Server) PendingFlush() (second int64, pending bool) {
+	second = s.flushSecond.Load()
+	return second, second != noFlush
+}
+
+// AdoptFlush schedules another node's pending flush_all, unless its second has passed or this node has one already.
+// `loopMS` is the time of the loops' clock. Any goroutine may call AdoptFlush.
+func (s *Server) AdoptFlush(second, loopMS int64) {
+	s.flushing.Lock()
+	defer s.flushing.Unlock()
+	if s.flushSecond.Load() == noFlush && second >= s.now(loopMS)/1000 {
+		s.oldestMS.Store(second*1000 + 1000)
+		s.plan(second)
+	}
+}
+
 // flushDue reports whether the pending flush covers the current second. During a covered second, all items count as
 // absent. Once that second has passed, flushDue performs the flush.
 func (s *Server) flushDue(nowMS int64) (covered bool) {

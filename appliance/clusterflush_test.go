@@ -1,0 +1,36 @@
+package appliance
+
+import (
+	"fmt"
+	"testing"
+	"time"
+)
+
+// Only the owner flushes here. A replica's own flush has no effect either if the items reach the replica afterwards.
+func TestFlushOfSeparateKeysReachesReplicas(t *testing.T) {
+	nodes := startCluster(t, 2, "redis.share_keys", "off", "redis.listen", "127.0.0.1:0")
+	flushed, later := keyOf(nodes[1], "flushed"), keyOf(nodes[1], "later")
+	c, r := dial(t, nodes[0].Addrs()[0]), redisClient(t, nodes[0])
+	exchange(t, c, "set "+flushed+" 0 0 1\r\nx\r\n", "STORED\r\n")
+	wantReply(t, r, "+OK", "set", flushed, "redis")
+	nodes[1].store.FlushCache()
+	exchange(t, c, "set "+later+" 0 0 1\r\nx\r\n", "STORED\r\n")
+	drain(t, nodes, nodes[1])
+	if nodes[0].store.CacheMarks() == nil { // the owner's sweep may have replicated the removal
+		t.Error("the replica has not received the flush")
+	}
+	exchange(t, c, "get "+flushed+" "+later+"\r\n", "VALUE "+later+" 0 1\r\nx\r\nEND\r\n")
+	wantReply(t, r, "redis", "get", flushed)
+}
+
+func TestDelayedFlushReachesANodeThatJoins(t *testing.T) {
+	nodes := append(startCluster(t, 1), startMember(t, "late"))
+	at := time.Now().Add(time.Hour).Unix()
+	exchange(t, dial(t, nodes[0].Addrs()[0]), fmt.Sprintf("flush_all %d\r\n", at), "OK\r\n")
+	joinTo(t, nodes[1], nodes[0])
+	untilAgreed(t, nodes)
+	want, _ := nodes[0].memcache.PendingFlush()
+	if got, pending := nodes[1].memcache.PendingFlush(); !pending || got != want {
+		t.Errorf("the new node flushes at %d, want %d", got, want)
+	}
+}
