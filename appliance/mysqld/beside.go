@@ -42,7 +42,9 @@ func ReadBeside(m *config.MySQL) (*Config, error) {
 		return nil, err
 	}
 	c.Addresses, c.Socket, c.socketOptional = m.Addresses, cmp.Or(m.Socket, c.given["socket"].Value), m.Socket == ""
-	c.ReadAddresses, c.CoreFile = m.ReadAddresses, false
+	if c.CoreFile = false; !c.NoNetwork {
+		c.ReadAddresses = m.ReadAddresses
+	}
 	_, err := (&Config{Variables: c.Variables, given: c.given}).loadTLS() // use a copy, because Open logs the warnings
 	return c, err
 }

@@ -74,7 +74,7 @@ func (c *Config) bindOrInherit(network, address string) (net.Listener, error) {
 		}
 	}
 	if network != "unix" {
-		return net.Listen(network, WithoutLocalhost(address))
+		return net.Listen(tcpNetwork(address), WithoutLocalhost(address))
 	}
 	if old, err := net.Dial("unix", address); err == nil {
 		old.Close()
@@ -90,6 +90,14 @@ func (c *Config) bindOrInherit(network, address string) (net.Listener, error) {
 	}
 	l.SetUnlinkOnClose(false) // Close decides whether to remove the socket file
 	return l, nil
+}
+
+// tcpNetwork returns the network on which net.Listen binds an address. With "tcp", 0.0.0.0 would include IPv6.
+func tcpNetwork(address string) string {
+	if strings.HasPrefix(address, "0.0.0.0:") {
+		return "tcp4"
+	}
+	return "tcp"
 }
 
 // WithoutLocalhost replaces "localhost" in a TCP address with the loopback address, because a minimal system has no

@@ -26,6 +26,9 @@ type rootGuard struct {
 // Secure adds a TLS certificate, and a Unix socket for root's logins, if the node's settings require them and my.cnf
 // has none.
 func (c *Config) Secure(s *config.Secure) error {
+	if s.MySQLTLS && c.isUnset("ssl") {
+		c.warn("%s: mysql.tls is ignored, and connections are not encrypted, because this option turns TLS off", c.given["ssl"].Where)
+	}
 	if cert, _ := c.text("ssl_cert"); s.MySQLTLS && cert == "" {
 		if s.Certificate.ChainCert == "" {
 			return errors.New("mysql.tls needs tls.certificate")

@@ -93,9 +93,12 @@ var setters = map[string]func(c *Config, value string) error{
 	"version": func(c *Config, _ string) error { c.Version = true; return nil },
 }
 
-func (c *Config) bind(address string) error {
-	c.Hosts = []string{address}
-	if address == "*" || address == "0.0.0.0" || address == "::" {
+// bind handles bind-address, which is a list.
+func (c *Config) bind(list string) error {
+	if c.Hosts = strings.Split(list, ","); len(c.Hosts) > 1 && slices.Contains(c.Hosts, "") { // it would mean all addresses
+		return fmt.Errorf("%q has an empty address", list)
+	}
+	if list == "*" || list == "::" {
 		c.Hosts = nil
 	}
 	return nil
@@ -158,7 +161,28 @@ func (c *Config) finish() error {
 		c.warn("--lower-case-table-names=2 is not supported; as MySQL does on a case-sensitive file system, the server uses 0")
 		c.variable("lower_case_table_names", "0")
 	}
+	if _, given := c.given["skip_networking"]; c.OpenToAll && !given && c.personality.SkipGrantsSkipsNetworking() {
+		c.warn("--skip-grant-tables implies --skip-networking; connect through the Unix socket, or add --skip-networking=0")
+		c.NoNetwork = true
+		c.variable("skip_networking", "1")
+	}
+	c.findCertificates()
 	return errors.Join(c.variable("log_error", c.LogFile), c.variable("pid_file", c.PIDFile))
+}
+
+// findCertificates looks for the files of the ssl options in the data directory, as MySQL does, unless the current
+// directory has them.
+func (c *Config) findCertificates() {
+	for _, option := range []string{"ssl_ca", "ssl_capath", "ssl_cert", "ssl_key"} {
+		name, _ := c.text(option)
+		if _, err := os.Stat(name); err == nil || name == "" || filepath.IsAbs(name) {
+			continue
+		}
+		name = filepath.Join(c.DataDir, name)
+		if _, err := os.Stat(name); err == nil {
+			c.variable(option, name)
+		}
+	}
 }
 
 // resolvePath returns the file that an option names. Default names, and relative names in an option file, are resolved

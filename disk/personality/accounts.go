@@ -38,3 +38,6 @@ func (p Personality) StacksDiagnostics() bool { return p == MySQL84 }
 // HasRevisedPrivileges reports whether FOR UPDATE and foreign keys need privileges of their own, a session's temporary
 // tables need none, and an upsert needs UPDATE only on the columns that it updates.
 func (p Personality) HasRevisedPrivileges() bool { return p == MySQL84 }
+
+// SkipGrantsSkipsNetworking reports whether skip-grant-tables implies skip-networking.
+func (p Personality) SkipGrantsSkipsNetworking() bool { return p == MySQL84 }
