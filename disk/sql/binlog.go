@@ -62,6 +62,7 @@ func (s *Server) OpenBinaryLog(o BinaryLogOptions) error {
 		}
 		s.serverIDChanged.Store(false)
 	}
+	o.Filter.AdmitsNoSchema = s.Personality().LogsWithoutDatabase()
 	shared := &recorder.Server{Variables: g, Filter: o.Filter, Engine: g.Text("default_storage_engine"), RowEventBytes: o.RowEventBytes, Warn: o.Warn,
 		CountStatements: o.CountStatements}
 	log, err := binlog.OpenLog(binlog.LogOptions{Files: o.Files, Commits: commits, Version: s.logVersion(), Warn: o.Warn, Settings: s.binaryLogSettings,
