@@ -96,10 +96,11 @@ func (m *Server) openSlave(c *Config, log *slog.Logger) error {
 	}
 	if v.Number("lower_case_table_names") == 1 {
 		for _, list := range []*[]string{&o.Filter.DoSchemas, &o.Filter.IgnoreSchemas, &o.Filter.DoTables, &o.Filter.IgnoreTables} {
-			*list = slices.Clone(*list)
-			for i, name := range *list {
-				(*list)[i] = strings.ToLower(name)
-			}
+			*list = lowerAll(*list)
+		}
+		o.Filter.Rewrites = slices.Clone(o.Filter.Rewrites)
+		for i, r := range o.Filter.Rewrites {
+			o.Filter.Rewrites[i] = [2]string{strings.ToLower(r[0]), strings.ToLower(r[1])}
 		}
 	}
 	m.slave = m.engine.OpenSlave(o)

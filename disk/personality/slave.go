@@ -5,3 +5,7 @@ func (p Personality) TranslatesMasterDDL() bool { return p == MySQL84 }
 
 // FollowsMySQL8 reports whether the definitions and accounts of a MySQL 8 master keep their meaning.
 func (p Personality) FollowsMySQL8() bool { return p == MySQL84 }
+
+// ReplicatesListedDatabases reports whether CREATE, ALTER and DROP DATABASE are applied to the databases of
+// replicate-do-db, whatever the table rules say.
+func (p Personality) ReplicatesListedDatabases() bool { return p == MySQL84 }

@@ -376,6 +376,14 @@ func (r *replicator) RunRows(h binlog.Header, flags uint16, do func() error) err
 	return r.session.runAsStatement(rowEventText, func() error { return r.rowHost.RunRows(h, flags, do) })
 }
 
+func (r *replicator) TableOfTrigger(q *ast.DropTrigger) *ast.TableName {
+	found, source, _ := r.session.findTrigger(r.session.resolveSchema(q.Schema), q.Name) // the statement reports an error
+	if found == nil {
+		return nil
+	}
+	return &ast.TableName{Schema: source.Schema, Name: source.Name}
+}
+
 func (r *replicator) OpenForReading(schema, name string) (*planner.Source, error) {
 	if err := r.session.acquireMDL(schema, name, name, mdl.SharedRead); err != nil {
 		return nil, err

@@ -81,7 +81,7 @@ func (f *Filter) passesStatement(statement ast.Statement, q *Statement) bool {
 	}
 	schema, tables := changedObjects(statement, q.UpdatedTables)
 	if schema != "" {
-		return f.passesSchemaDDL(schema)
+		return f.passesSchemaDDL(schema) || q.Personality.ReplicatesListedDatabases() && slices.Contains(f.DoSchemas, schema)
 	}
 	return f.passesTables(q.Schema, tables...)
 }

@@ -3,6 +3,8 @@ package applier
 import (
 	"testing"
 
+	"github.com/pandabeardb/panda/disk/personality"
+	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/parser"
 )
 
@@ -38,5 +40,17 @@ func TestUpdatedTablesAreCountedAsWritten(t *testing.T) {
 	}
 	if _, tables := changedObjects(update, 0b10); len(tables) != 1 || tables[0].Name != "b" {
 		t.Errorf("the changed tables are %+v", tables)
+	}
+}
+
+func TestListedDatabaseIsCreated(t *testing.T) {
+	f := Filter{DoSchemas: []string{"d"}, WildDoTables: []string{"d.order%"}}
+	for p, want := range map[personality.Personality]bool{personality.MySQL55: false, personality.MySQL84: true} {
+		if got := f.passesStatement(&ast.CreateSchema{Name: "d"}, &Statement{Personality: p}); got != want {
+			t.Errorf("%s: %v", p, got)
+		}
+		if f.passesStatement(&ast.DropSchema{Name: "other"}, &Statement{Personality: p}) {
+			t.Errorf("%s drops another database", p)
+		}
 	}
 }

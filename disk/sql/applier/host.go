@@ -41,6 +41,8 @@ type Host interface {
 	SetTimeZone(name string) error
 	// HasTemporaryTable reports whether a name refers to a temporary table of the connection that ran q.
 	HasTemporaryTable(q *Statement, schema, name string) bool
+	// TableOfTrigger returns the table whose trigger the current statement would drop, or nil.
+	TableOfTrigger(q *ast.DropTrigger) *ast.TableName
 	// OpenForReading locks and opens a permanent table or view. Only the callback of RunRows may call it.
 	OpenForReading(schema, name string) (*planner.Source, error)
 	// EndGroup is called after the last event of a group. It reports whether further groups may join the transaction.

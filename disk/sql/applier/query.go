@@ -45,9 +45,10 @@ func (a *Applier) applyQuery(h binlog.Header, event []byte, skip bool) (err erro
 	case skip, q.UncommittedAlter:
 		return nil
 	}
-	if q.Schema = a.options.Filter.rewrite(q.Schema); a.options.FoldNames {
+	if a.options.FoldNames {
 		q.Schema = strings.ToLower(q.Schema)
 	}
+	q.Schema = a.options.Filter.rewrite(q.Schema)
 	if !a.options.Filter.passesSchema(q.Schema) && !isAboutSavepoint(q.Text) {
 		return nil
 	}
@@ -145,7 +146,7 @@ var alreadyDone = []errno.Code{errno.DbCreateExists, errno.DbDropExists, errno.T
 // back.
 func (a *Applier) admit(statement ast.Statement) (bool, error) {
 	q := &a.query
-	if !a.options.Filter.passesStatement(statement, q) {
+	if !a.options.Filter.passesStatement(statement, q) || a.dropsFilteredTrigger(statement) {
 		a.outcome.filtered = true
 		return false, nil
 	}
@@ -202,6 +203,16 @@ func (a *Applier) admit(statement ast.Statement) (bool, error) {
 	}
 	a.outcome.refusal = a.beforeDDL(statement)
 	return a.outcome.refusal == nil, nil
+}
+
+// dropsFilteredTrigger reports whether a statement drops a trigger of a table that is not replicated.
+func (a *Applier) dropsFilteredTrigger(statement ast.Statement) bool {
+	drop, ok := statement.(*ast.DropTrigger)
+	if !ok || !a.options.Filter.hasTableRules() {
+		return false
+	}
+	table := a.host.TableOfTrigger(drop)
+	return table != nil && !a.options.Filter.passesTables("", table)
 }
 
 // dependsOnRowOrder reports whether a statement without ORDER BY uses LIMIT or assigns numbers to rows. The parameter
