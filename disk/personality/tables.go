@@ -85,3 +85,7 @@ func (p Personality) CopiesColumnAttributes() bool { return p == MySQL84 }
 
 // CreatesKeysInWrittenOrder reports whether a key in a column's definition follows the keys that were written before it.
 func (p Personality) CreatesKeysInWrittenOrder() bool { return p == MySQL84 }
+
+// HasDefaultTmpEngine reports whether temporary tables use default_tmp_storage_engine, which is always InnoDB, instead of
+// default_storage_engine.
+func (p Personality) HasDefaultTmpEngine() bool { return p == MySQL84 }

@@ -475,6 +475,9 @@ func (s schemaChange) buildDefinition(schema string, q *ast.CreateTable, model *
 	if err != nil {
 		return nil, nil, nil, err
 	}
+	if q.Temporary && given.Personality.HasDefaultTmpEngine() {
+		given.Engine = disk.InnoDB.String()
+	}
 	if model != nil {
 		d = ddl.BuilderFrom(model.Table, nil, given)
 		d.Table.Schema, d.Table.Name = schema, q.Table.Name
