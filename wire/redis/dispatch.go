@@ -159,7 +159,7 @@ func (s *session) refusalFor(row *command.Spec, args [][]byte) string {
 	case flags&command.DenyOOM != 0 && s.worker.oom:
 		return command.ErrMemory
 	case s.follows: // the master has already accepted the command
-	case flags&command.Write != 0 && srv.lacksReplicas() && !srv.replica.Active():
+	case flags&command.Write != 0 && srv.lacksReplicas():
 		return errNoReplicas
 	case flags&command.Write != 0 && srv.saving.failed.Load():
 		return dump.ErrUnsaved

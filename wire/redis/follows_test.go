@@ -51,3 +51,15 @@ func TestMastersScriptNeedsNoReplicas(t *testing.T) {
 	master.call("auth", token, token)
 	master.expect(":1", "eval", "return redis.call('incr', 'n')", "0")
 }
+
+func TestMinReplicasApplies(t *testing.T) {
+	c := newRig(t).dial()
+	c.expect("+OK", "config", "set", "min-replicas-to-write", "1", "min-replicas-max-lag", "0")
+	c.expect("+OK", "set", "k", "v")
+	c.expect("+OK", "config", "set", "min-replicas-max-lag", "1")
+	c.expect("-"+errNoReplicas, "set", "k", "v")
+	c.expect("+OK", "config", "set", "replica-read-only", "no")
+	c.expect("+OK", "replicaof", "127.0.0.1", "1")
+	c.expect(":1", "eval", "return redis.call('incr', 'n')", "0")
+	c.expect(":2", "eval", "#!lua\nreturn redis.call('incr', 'n')", "0")
+}

@@ -100,11 +100,11 @@ func (srv *Server) closeReplicas(id string) (ended bool) {
 // checkMinReplicas checks whether there are as many replicas as min-replicas-to-write requires. The caller holds
 // knobs.mu.
 func (srv *Server) checkMinReplicas(nowMS int64) {
-	least := srv.conf.Int("min-replicas-to-write")
-	srv.knobs.tooFewReplicas.Store(least > 0 && srv.replica.Replicas.Good(nowMS, srv.conf.Int("min-replicas-max-lag")) < least)
+	least, lag := srv.conf.Int("min-replicas-to-write"), srv.conf.Int("min-replicas-max-lag")
+	srv.knobs.tooFewReplicas.Store(least > 0 && lag > 0 && srv.replica.Replicas.Good(nowMS, lag) < least)
 }
 
-// lacksReplicas reports whether min-replicas-to-write or the cluster refuses writes.
+// lacksReplicas reports whether min-replicas-to-write or the cluster refuses writes. Neither applies to a replica.
 func (srv *Server) lacksReplicas() bool {
-	return srv.knobs.tooFewReplicas.Load() || srv.env.RefusesWrites()
+	return (srv.knobs.tooFewReplicas.Load() || srv.env.RefusesWrites()) && !srv.replica.Active()
 }

@@ -39,7 +39,7 @@ func (srv *Server) Report(loopMS int64) *Report {
 		}
 	}
 	r := &Report{Info: make(map[string]string, 256), Databases: srv.reportDatabases(nowMS), SlowLog: srv.slow.Summary()}
-	r.LacksReplicas, r.Unsaved = srv.lacksReplicas() && !srv.replica.Active(), srv.saving.failed.Load()
+	r.LacksReplicas, r.Unsaved = srv.lacksReplicas(), srv.saving.failed.Load()
 	for line := range strings.SplitSeq(string(text.text), "\r\n") {
 		if name, value, ok := strings.Cut(line, ":"); ok {
 			r.Info[name] = value
