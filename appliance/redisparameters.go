@@ -10,6 +10,7 @@ import (
 	"syscall"
 
 	"github.com/pandabeardb/panda/appliance/access"
+	"github.com/pandabeardb/panda/appliance/ciphers"
 	"github.com/pandabeardb/panda/appliance/config"
 	"github.com/pandabeardb/panda/appliance/credentials"
 	"github.com/pandabeardb/panda/internal/configfiles"
@@ -35,6 +36,9 @@ func (p *redisPart) warnOfParameters(names []string) {
 	set := p.config.Redis.Settings
 	for _, name := range names {
 		text := set.Unsupported(name)
+		if name == "tls-protocols" {
+			text = config.RedisTLSWarning(set)
+		}
 		if instead := nodeDecides[name]; instead != "" && !p.config.AsRedis && (name != "maxmemory" || set.Int(name) >= redis.SmallestLimit) {
 			text = fmt.Sprintf("%s is ignored under panda serve, where this setting comes from %s", name, instead)
 		}
@@ -158,7 +162,8 @@ func fitRedisClients(c *config.Config) {
 // replicaTLS returns the TLS configuration with which a replica connects to its master. As in Redis, the replica
 // presents its own certificate, and accepts any certificate signed by tls-ca-cert-file without checking the host name.
 func replicaTLS(set *conf.Set, host string) (*tls.Config, error) {
-	settings := &tls.Config{ServerName: host}
+	t := config.RedisTLS(set)
+	settings := &tls.Config{ServerName: host, MinVersion: uint16(tls.VersionTLS10 + t.MinVersion), MaxVersion: t.MaxVersion, CipherSuites: ciphers.ParseCipherList(t.Ciphers)}
 	cert, key := set.Text("tls-client-cert-file"), set.Text("tls-client-key-file")
 	if cert == "" {
 		cert, key = set.Text("tls-cert-file"), set.Text("tls-key-file")

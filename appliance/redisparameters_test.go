@@ -39,6 +39,8 @@ func TestRedisParametersWorkOrAreReported(t *testing.T) {
 	expectRedis(t, dir, "CONFIG SET maxclients 2000000000", "not able to handle")
 	expectRedis(t, dir, "CONFIG SET OOM-score-adj yes", "+OK")
 	r.said(t, "oom-score-adj is not supported")
+	expectRedis(t, dir, "CONFIG SET tls-protocols TLS1.3", "+OK")
+	r.said(t, "tls-protocols: the versions in use are TLSv1.2 TLSv1.3")
 	expectRedis(t, dir, "SET first 1", "+OK")
 	r.Process.Signal(syscall.SIGTERM)
 	r.exit(t)
@@ -111,5 +113,14 @@ func TestRedisTLSParameters(t *testing.T) {
 	expectRedis(t, dir, "CONFIG SET tls-cert-file "+a.file("second.pem")+" tls-key-file "+a.file("second.key"), "+OK")
 	if got := ping(); got != "second" {
 		t.Error(got)
+	}
+	const aes128, aes256 = "ECDHE+AES128", "ECDHE+AES256"
+	expectRedis(t, dir, "CONFIG SET tls-protocols TLSv1.2 tls-ciphers "+aes256, "+OK")
+	for _, c := range []struct{ protocols, ciphers, want string }{{"", "", "second"}, {"TLSv1.3", "", "refused"}, {"", aes128, "refused"}, {"", aes256, "second"}} {
+		replica.Put("tls-protocols", c.protocols)
+		replica.Put("tls-ciphers", c.ciphers)
+		if got := ping(); got != c.want {
+			t.Errorf("%+v: %s", c, got)
+		}
 	}
 }

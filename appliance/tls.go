@@ -91,6 +91,7 @@ func (c *certificates) load(read func(string) ([]byte, error)) error {
 func (c *certificates) policy(s config.Security, files *tlsFiles) *tls.Config {
 	p := &tls.Config{
 		MinVersion:             uint16(tls.VersionTLS10 + c.config.MinVersion),
+		MaxVersion:             c.config.MaxVersion,
 		CipherSuites:           c.suites,
 		SessionTicketsDisabled: !c.tickets,
 		// A reply is sent in one write, so segment-sized records would only add overhead.

@@ -103,6 +103,7 @@ type TLS struct {
 	VerifyMode             int    // client certificates: 0 not requested, 1 verified if presented, 2 and 3 required
 	KeyFormat              int    // 1 PEM, 2 DER (ASN.1)
 	MinVersion             int    // 0 TLS 1.0, 1 1.1, 2 1.2, 3 1.3
+	MaxVersion             uint16 // as crypto/tls has it; 0: the newest
 	SessionCache           bool
 
 	Early map[string][]byte // file contents read before privileges were dropped

@@ -286,7 +286,7 @@ func TestAuthenticationChoosesTheProtocol(t *testing.T) {
 
 func TestTLSOptions(t *testing.T) {
 	c := parse(t, "-Z -o ssl_chain_cert=c,ssl_key=k,ssl_verify_mode=3,ssl_keyformat=2,ssl_ciphers=A:B,ssl_ca_cert=a,ssl_wbuf_size=64,ssl_session_cache,ssl_min_version=3")
-	if c.TLS == nil || !reflect.DeepEqual(*c.TLS, TLS{"c", "k", "a", "A:B", 3, 2, 3, true, nil}) {
+	if c.TLS == nil || !reflect.DeepEqual(*c.TLS, TLS{"c", "k", "a", "A:B", 3, 2, 3, 0, true, nil}) {
 		t.Errorf("%+v", c.TLS)
 	}
 	if s := c.Memcache.Settings; !s.SSLEnabled || s.SSLVerifyMode != 7 || s.SSLMinVersion != "tlsv1.3" || s.SSLWbufSize != 64<<10 || s.SSLKeyFormat != 2 {

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
@@ -209,15 +210,39 @@ func RedisTLS(set *conf.Set) *TLS {
 	t := &TLS{
 		ChainCert: set.Text("tls-cert-file"), Key: set.Text("tls-key-file"), CACert: set.Text("tls-ca-cert-file"), Ciphers: set.Text("tls-ciphers"),
 		VerifyMode: map[string]int{"no": 0, "optional": 1, "yes": 2}[set.Text("tls-auth-clients")],
-		KeyFormat:  1, SessionCache: set.On("tls-session-caching"), MinVersion: 2,
+		KeyFormat:  1, SessionCache: set.On("tls-session-caching"),
 	}
-	for version, name := range []string{"TLSv1", "TLSv1.1", "TLSv1.2", "TLSv1.3"} {
-		if slices.ContainsFunc(strings.Fields(set.Text("tls-protocols")), func(word string) bool { return strings.EqualFold(word, name) }) {
-			t.MinVersion = version
-			break
+	oldest, newest := redisTLSVersions(set)
+	t.MinVersion, t.MaxVersion = oldest, uint16(tls.VersionTLS10+newest)
+	return t
+}
+
+// tlsProtocols are the words of tls-protocols, numbered like TLS.MinVersion.
+var tlsProtocols = []string{"TLSv1", "TLSv1.1", "TLSv1.2", "TLSv1.3"}
+
+// redisTLSVersions returns the range of the versions that tls-protocols names.
+func redisTLSVersions(set *conf.Set) (oldest, newest int) {
+	var named []int
+	for version, name := range tlsProtocols {
+		if slices.Contains(strings.Fields(strings.ToLower(set.Text("tls-protocols"))), strings.ToLower(name)) {
+			named = append(named, version)
 		}
 	}
-	return t
+	if named == nil {
+		return 2, 3
+	}
+	return named[0], named[len(named)-1]
+}
+
+// RedisTLSWarning returns a warning if tls-protocols has an unknown word or a gap, or else "".
+func RedisTLSWarning(set *conf.Set) string {
+	oldest, newest := redisTLSVersions(set)
+	used := strings.Join(tlsProtocols[oldest:newest+1], " ")
+	given := strings.Fields(strings.ToLower(set.Text("tls-protocols")))
+	if slices.Sort(given); len(given) == 0 || strings.EqualFold(strings.Join(slices.Compact(given), " "), used) {
+		return ""
+	}
+	return "tls-protocols: the versions in use are " + used + ", because the value is not a range of known versions"
 }
 
 // RedisLogLevel returns the log level for the parameter loglevel.
