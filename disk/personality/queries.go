@@ -43,3 +43,6 @@ func (p Personality) DeletesTriggeredChildrenFirst() bool { return p == MySQL84 
 // FindsZeroDatesInAllConditions reports whether IS NULL also matches the zero date of a NOT NULL column under OR and in the
 // ON clause of an inner join, rather than only as a conjunct of WHERE.
 func (p Personality) FindsZeroDatesInAllConditions() bool { return p == MySQL55 }
+
+// LimitMakesDeleteSafe reports whether sql_safe_updates allows a DELETE with a LIMIT but no WHERE.
+func (p Personality) LimitMakesDeleteSafe() bool { return p == MySQL84 }

@@ -143,7 +143,8 @@ func (s *Session) execDelete(q *ast.Delete, parameters []values.Value, out Outpu
 		return plan, strictDateError(s, err, q.Ignore)
 	})
 	if err == nil {
-		err = s.dmlState.CheckSafeUpdates(s.Find, s.schema, k.change, from, "DELETE", q.Limit, q.Limit != nil && q.Where != nil)
+		few := q.Limit != nil && (q.Where != nil || s.server.Personality().LimitMakesDeleteSafe())
+		err = s.dmlState.CheckSafeUpdates(s.Find, s.schema, k.change, from, "DELETE", q.Limit, few)
 	}
 	if err != nil {
 		return err

@@ -12,8 +12,8 @@ import (
 )
 
 // CheckSafeUpdates enforces sql_safe_updates: rows must be found by a key. A single-table statement is exempt if the
-// parameter `few` is set. For a LIMIT on a view, CheckSafeUpdates also checks that the view includes a key of its
-// table.
+// parameter `few` is set, and so is any statement that can match no row. For a LIMIT on a view, CheckSafeUpdates also
+// checks that the view includes a key of its table.
 func (s *Statement) CheckSafeUpdates(find func(schema, name string) (*planner.Source, error), schema string, plan *planner.ModifyPlan, from ast.TableRef, what string, limit *ast.Limit, few bool) error {
 	read := plan.Select.Tables
 	if limit != nil {
@@ -21,7 +21,7 @@ func (s *Statement) CheckSafeUpdates(find func(schema, name string) (*planner.So
 			return err
 		}
 	}
-	if !s.Variables.SafeUpdates || few && len(read) == 1 {
+	if !s.Variables.SafeUpdates || few && len(read) == 1 || plan.Select.Impossible() {
 		return nil
 	}
 	for _, t := range read {
