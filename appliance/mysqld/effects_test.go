@@ -199,8 +199,12 @@ func TestConnectionLimits(t *testing.T) {
 }
 
 func TestMaxConnectErrors(t *testing.T) {
+	checkMaxConnectErrors(t, start(t), "FLUSH HOSTS")
+	checkMaxConnectErrors(t, startWith(t, "--no-defaults", "--datadir="+t.TempDir(), "--panda-mysql-version=8.4"), "TRUNCATE TABLE performance_schema.host_cache")
+}
+
+func checkMaxConnectErrors(t *testing.T, s *testServer, flushHosts string) {
 	const ip = "192.0.2.7" // used only as a key for the counts; nothing connects to this address
-	s := start(t)
 	s.expect("root", "CREATE USER far@'%'", "")
 	e := s.server.engine
 	blockedAfter := func(handshakes int) bool {
@@ -221,9 +225,9 @@ func TestMaxConnectErrors(t *testing.T) {
 	if blockedAfter(2) || !blockedAfter(1) {
 		t.Error("the third broken handshake must block the host")
 	}
-	s.expect("root", "FLUSH HOSTS", "")
+	s.expect("root", flushHosts, "")
 	if blockedAfter(0) {
-		t.Error("blocked after FLUSH HOSTS")
+		t.Error("blocked after", flushHosts)
 	}
 }
 

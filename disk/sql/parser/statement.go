@@ -306,7 +306,11 @@ func (p *parser) parseDeleteTargets(s *ast.Delete) (wild bool) {
 func (p *parser) parseTruncate() ast.Statement {
 	p.Next()
 	p.Accept(lexer.Table)
-	return &ast.Truncate{Table: p.parseTableName()}
+	table := p.parseTableName()
+	if p.personality.HasVariableTables() && table.Schema == "performance_schema" && table.Name == "host_cache" { // mysqladmin flush-hosts
+		return &ast.Flush{Local: true, What: []ast.FlushOption{ast.FlushHosts}}
+	}
+	return &ast.Truncate{Table: table}
 }
 
 func (p *parser) parseDo() ast.Statement {
