@@ -73,14 +73,16 @@ func FuzzRestartMetadata(f *testing.F) {
 		if err != nil {
 			t.Fatal(err)
 		}
+		defer func() { // also after a failure, or the next input would find the file locked
+			if err := s.Close(); err != nil {
+				t.Error(err)
+			}
+		}()
 		if !s.Restart().Restored {
 			t.Fatalf("compatible metadata was refused: %+v", s.Restart())
 		}
 		for i := range 300 {
 			get(s.Handle(0), fmt.Sprint("key:", i), testStartMS)
-		}
-		if err := s.Close(); err != nil {
-			t.Fatal(err)
 		}
 	})
 }

@@ -6,6 +6,8 @@ import (
 	"reflect"
 	"strings"
 	"testing"
+
+	"github.com/pandabeardb/panda/internal/textfile"
 )
 
 // FuzzConfig checks that no file makes the reader panic, that each error names a line of the file, and that an accepted
@@ -24,7 +26,8 @@ func FuzzConfig(f *testing.F) {
 	f.Fuzz(func(t *testing.T, data []byte) {
 		s, exit := ReadSettings(File{"f", data}, nil)
 		if exit != nil {
-			lines := strings.Count(string(data), "\n") + 1
+			decoded, _ := textfile.Decode(data)
+			lines := strings.Count(string(decoded), "\n") + 1
 			for text := range strings.Lines(exit.Stderr) {
 				checkComplaint(t, text, lines)
 			}

@@ -34,7 +34,7 @@ func stringColumn(t disk.Type) (c results.Column) {
 	return c
 }
 
-// FuzzLogin checks that the server does not panic on any login packet or COM_CHANGE_USER packet.
+// FuzzLogin checks that the server does not panic on any login packet. FuzzCommands covers COM_CHANGE_USER.
 func FuzzLogin(f *testing.F) {
 	f.Add([]byte("\x85\xa6\x0b\x00\x00\x00\x00\x01\x21\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00root\x00\x00mysql_native_password\x00"))
 	f.Fuzz(func(t *testing.T, packet []byte) {
