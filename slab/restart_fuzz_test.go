@@ -79,7 +79,7 @@ func FuzzRestartMetadata(f *testing.F) {
 				t.Error(err)
 			}
 		}()
-		if r := s.Restart(); !r.Restored && (r.Reason != reasonDamaged || bytes.Equal(sealText(body), text)) { // a change may hit the arena's checksums
+		if r := s.Restart(); !r.Restored && (r.Reason != reasonMemory || bytes.Equal(sealText(body), text)) { // a change may hit the arena's checksums
 			t.Fatalf("compatible metadata was refused: %+v", s.Restart())
 		}
 		for i := range 300 {
