@@ -266,7 +266,11 @@ func (p *redisPart) openTrusted(resp3 bool) func(int, wire.Peer) wire.Session {
 func (p *redisPart) clusterNodes() (cluster string, nodes []forward.RedisNode) {
 	s := p.node.member.State()
 	for _, m := range s.Members {
-		nodes = append(nodes, forward.RedisNode{ID: m.ID, Address: m.Redis, Alive: !m.Down, Generation: m.Generation})
+		node := forward.RedisNode{ID: m.ID, Address: m.Redis, Alive: !m.Down, Generation: m.Generation}
+		if m.Down && !m.Keeps {
+			node.LostIn = s.Table
+		}
+		nodes = append(nodes, node)
 	}
 	return s.Cluster, nodes
 }

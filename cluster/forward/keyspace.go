@@ -92,6 +92,9 @@ func (s *redisSession) relayKeyspace(table *route.Table, row *command.Spec, how 
 	args, silent := cloneArgs(args), s.silent
 	s.relay.beginKeyspaceTurn(table, out, func(table *route.Table) {
 		owners, scan := s.relay.loop.owners.of(table), scanPosition{}
+		if onlyReads(row) {
+			owners = s.withoutLostOwners(table, owners)
+		}
 		if how == mergeScan {
 			var at int
 			var local uint64
@@ -109,6 +112,19 @@ func (s *redisSession) relayKeyspace(table *route.Table, row *command.Spec, how 
 		}
 	})
 	return true
+}
+
+// withoutLostOwners omits the dead owners that had their keys only in memory, unless no other owner is left. A cache
+// would otherwise be unable to list its keys until the node returns or is removed.
+func (s *redisSession) withoutLostOwners(table *route.Table, owners []owner) []owner {
+	_, nodes := s.env.Nodes()
+	left := slices.DeleteFunc(slices.Clone(owners), func(o owner) bool {
+		return slices.ContainsFunc(nodes, func(n RedisNode) bool { return n.ID == o.node && n.LostIn != nil && n.LostIn.Epoch == table.Epoch })
+	})
+	if len(left) == 0 {
+		return owners
+	}
+	return left
 }
 
 // A cluster-wide SCAN cursor consists of a node's ID, a stamp, and that node's own cursor. The stamp stands for the

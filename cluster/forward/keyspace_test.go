@@ -122,6 +122,26 @@ func TestKeyspaceRequestFailsWithoutAnOwner(t *testing.T) {
 	}
 }
 
+func TestKeyspaceReadOmitsALostOwner(t *testing.T) {
+	r := newRig(t)
+	r.isolate(3)
+	r.isThirdDown.Store(true)
+	r.thirdLostIn.Store(r.nodes[1].router.Load())
+	c := r.connect(r.nodes[1].proxy)
+	c.expect(lines("SET {c} 1", "KEYS *", "RANDOMKEY"), lines("+OK", "*1", "$3", "{c}", "$3", "{c}"))
+	keys := 0
+	for cursor, more := "0", true; more; more = cursor != "0" {
+		v := c.call("SCAN " + cursor + " COUNT 1000")
+		if len(v.Values) != 2 {
+			t.Fatalf("SCAN %s: %s", cursor, v.Text)
+		}
+		cursor, keys = string(v.Values[0].Text), keys+len(v.Values[1].Values)
+	}
+	if keys != 1 {
+		t.Errorf("SCAN finds %d keys", keys)
+	}
+}
+
 func TestScanOmitsNoKeyThatMoves(t *testing.T) {
 	const keys = 50
 	for name, event := range map[string]func(r *rig){

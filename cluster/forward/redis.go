@@ -23,6 +23,9 @@ type RedisNode struct {
 	Alive   bool
 
 	Generation int64 // changes when the node restarts
+
+	// LostIn is the current table if the node is down and has no log. Under an older table, a replica may have its keys.
+	LostIn *route.Table
 }
 
 // A LocalRedisSession is a Redis client's session on this node.

@@ -44,6 +44,7 @@ type rig struct {
 	adjust     []func(*Env)
 	directives []conf.Directive // of redis.conf
 
+	thirdLostIn atomic.Pointer[route.Table]
 	isThirdDown atomic.Bool  // Redis sessions see node 3 as dead
 	restarts    atomic.Int64 // the generation of node 3
 }
@@ -163,7 +164,7 @@ func (r *rig) assemble(id route.NodeID) *netio.Server {
 			Open:  func(loop int, peer wire.Peer) LocalRedisSession { return rs.Open(loop, peer).(LocalRedisSession) },
 			Proxy: func() bool { return proxy }, OneOwner: func() bool { return false },
 			Nodes: func() (string, []RedisNode) {
-				return "test", []RedisNode{{1, "one:6379", true, 0}, {2, "two:6379", true, 0}, {3, "", !r.isThirdDown.Load(), r.restarts.Load()}}
+				return "test", []RedisNode{{1, "one:6379", true, 0, nil}, {2, "two:6379", true, 0, nil}, {3, "", !r.isThirdDown.Load(), r.restarts.Load(), r.thirdLostIn.Load()}}
 			},
 		}
 		return listen(func(loop int, peer wire.Peer) wire.Session { return n.cluster.OpenRedis(env, loop, peer) })
