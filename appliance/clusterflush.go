@@ -3,13 +3,14 @@ package appliance
 import (
 	"context"
 	"errors"
-	"strconv"
+	"fmt"
 
 	"github.com/pandabeardb/panda/cluster/member"
 	"github.com/pandabeardb/panda/cluster/topology"
 )
 
-// queryDelayedFlush tells a node of a pending flush_all. The request is memcache.Server.PendingFlush as a decimal number.
+// queryDelayedFlush tells a node of a pending flush_all. The request has two decimal numbers: the result of
+// memcache.Server.PendingFlush, and the sender's Unix time in ms.
 const queryDelayedFlush = "delayed-flush"
 
 // reportSynced sends a pending flush_all to a new replica before the replica can become an owner. A node that joined
@@ -17,7 +18,7 @@ const queryDelayedFlush = "delayed-flush"
 func (n *Node) reportSynced(ctx context.Context, c *topology.Copy) error {
 	if server := n.counting.Load(); server != nil {
 		if second, pending := server.PendingFlush(); pending {
-			_, err := n.member.Query(ctx, c.To, queryDelayedFlush, strconv.AppendInt(nil, second, 10))
+			_, err := n.member.Query(ctx, c.To, queryDelayedFlush, fmt.Append(nil, second, server.UnixMS(n.clocks.loop.NowMS())))
 			if err != nil && !errors.Is(err, member.ErrUnknownQuery) {
 				return err
 			}
@@ -27,14 +28,16 @@ func (n *Node) reportSynced(ctx context.Context, c *topology.Copy) error {
 }
 
 func (n *Node) answerDelayedFlush(request []byte) ([]byte, error) {
-	second, err := strconv.ParseInt(string(request), 10, 64)
-	if err != nil {
+	var second, senderMS int64
+	if _, err := fmt.Sscan(string(request), &second, &senderMS); err != nil {
 		return nil, err
 	}
 	server := n.counting.Load()
 	if server == nil {
 		return nil, errors.New("the node is still starting")
 	}
-	server.AdoptFlush(second, n.clocks.loop.NowMS())
+	loopMS := n.clocks.loop.NowMS()
+	aheadSeconds := (server.UnixMS(loopMS) - senderMS) / 1000 // all nodes must flush at the same moment, whatever their clocks say
+	server.AdoptFlush(second+aheadSeconds, loopMS)
 	return nil, nil
 }

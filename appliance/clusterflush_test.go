@@ -30,7 +30,18 @@ func TestDelayedFlushReachesANodeThatJoins(t *testing.T) {
 	joinTo(t, nodes[1], nodes[0])
 	untilAgreed(t, nodes)
 	want, _ := nodes[0].memcache.PendingFlush()
-	if got, pending := nodes[1].memcache.PendingFlush(); !pending || got != want {
+	if got, pending := nodes[1].memcache.PendingFlush(); !pending || got < want || got > want+60 { // a slow query counts as clock skew
 		t.Errorf("the new node flushes at %d, want %d", got, want)
+	}
+}
+
+func TestDelayedFlushFromANodeWithAnotherClock(t *testing.T) {
+	const hour, day = 3600, 24 * 3600
+	n, now := startCluster(t, 1)[0], time.Now().Unix()
+	if _, err := n.answerDelayedFlush(fmt.Append(nil, now+day+hour, (now+day)*1000)); err != nil {
+		t.Fatal(err)
+	}
+	if got, _ := n.memcache.PendingFlush(); got < now+hour-60 || got > now+2*hour {
+		t.Errorf("the node flushes in %d s, want an hour", got-now)
 	}
 }

@@ -84,6 +84,9 @@ func (s *Server) PendingFlush() (second int64, pending bool) {
 	return second, second != noFlush
 }
 
+// UnixMS converts the time of the loops' clock to the time in which flushes are scheduled.
+func (s *Server) UnixMS(loopMS int64) int64 { return s.now(loopMS) }
+
 // AdoptFlush schedules another node's pending flush_all, unless its second has passed or this node has one already.
 // `loopMS` is the time of the loops' clock. Any goroutine may call AdoptFlush.
 func (s *Server) AdoptFlush(second, loopMS int64) {
