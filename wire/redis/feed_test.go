@@ -211,6 +211,17 @@ func TestFlushDuringTheDumpFollowsIt(t *testing.T) {
 	}
 }
 
+func TestMessageFollowsEarlierChanges(t *testing.T) {
+	r := newRigWith(t, 64<<20, true)
+	f := replication.NewFeed(r.server.env.Effects, r.server.env.Objects.Databases, 256<<20, func() {})
+	f.Dumped()
+	r.dial().call("set", "k", "v")
+	f.QueueCommand("publish", "changed", "k")
+	if got := fmt.Sprint(replicatedCommands(t, r, f)); got != "[[SELECT 0] [SET k v] [publish changed k]]" || f.HasPendingMessages() {
+		t.Error(got)
+	}
+}
+
 // TestFeedKeepsEntriesRead copies trimmed streams, whose groups have read more entries than the copy has.
 func TestFeedKeepsEntriesRead(t *testing.T) {
 	testenv.LongOnly(t)

@@ -305,7 +305,7 @@ func (x *Syncing) sendChanges(c *command.Call, busy bool) bool {
 	if len(c.Buf) == before && c.LoopMS()-x.sentMS >= x.pingMS {
 		c.Buf = resp.AppendRequest(c.Buf, "PING")
 	}
-	if !x.more && x.replica.Feed.HasPendingAckRequest() {
+	if !x.more && (x.replica.Feed.HasPendingAckRequest() || x.replica.Feed.HasPendingMessages()) {
 		x.retryMS = c.LoopMS() + retryAfterMS
 	}
 	if len(c.Buf) > before {

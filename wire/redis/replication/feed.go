@@ -47,8 +47,13 @@ type Feed struct {
 
 	replaced []int // the client databases that a change of the database table flushed during the dump
 
-	queuedMu sync.Mutex
-	queued   []byte // commands from QueueCommand; guarded by queuedMu
+	queuedMu  sync.Mutex
+	functions []byte // FUNCTION commands from QueueCommand; guarded by queuedMu
+	messages  []byte // its other commands; guarded by queuedMu
+
+	// A message follows the changes that were made before it, because a subscriber may read them.
+	due      []byte // messages that wait for dueAfter to be sent
+	dueAfter record.Group
 
 	asked    atomic.Pointer[AckRequest] // the latest request
 	answered uint64                     // the number of the last request that was sent
@@ -145,21 +150,37 @@ func (f *Feed) send(k key) {
 func (f *Feed) QueueCommand(words ...string) {
 	f.queuedMu.Lock()
 	defer f.queuedMu.Unlock()
-	if len(f.queued) < queuedBytesMax || words[0] == "FUNCTION" {
-		f.queued = resp.AppendRequest(f.queued, words...)
+	if words[0] == "FUNCTION" {
+		f.functions = resp.AppendRequest(f.functions, words...)
+	} else if len(f.messages) < queuedBytesMax {
+		f.messages = resp.AppendRequest(f.messages, words...)
 	}
 }
 
-// writeQueued appends the commands that QueueCommand has queued. Like Redis, it starts the stream with a SELECT.
-func (f *Feed) writeQueued() {
+// takeQueued writes the queued FUNCTION commands, and takes the next messages if the earlier ones have been sent.
+func (f *Feed) takeQueued() {
 	f.queuedMu.Lock()
 	defer f.queuedMu.Unlock()
-	if len(f.queued) > 0 && f.selected < 0 {
+	if f.writeQueued(&f.functions); f.due == nil {
+		f.due, f.dueAfter, f.messages = f.messages, f.stream.Open(), nil
+	}
+}
+
+// writeQueued moves commands to the output. Like Redis, it starts the stream with a SELECT.
+func (f *Feed) writeQueued(commands *[]byte) {
+	if len(*commands) > 0 && f.selected < 0 {
 		f.selected = 0
 		f.write("SELECT", number(0))
 	}
-	f.out.Buf = append(f.out.Buf, f.queued...)
-	f.queued = nil
+	f.out.Buf = append(f.out.Buf, *commands...)
+	*commands = nil
+}
+
+// HasPendingMessages reports whether messages are still waiting for earlier changes to be sent.
+func (f *Feed) HasPendingMessages() bool {
+	f.queuedMu.Lock()
+	defer f.queuedMu.Unlock()
+	return f.due != nil || f.messages != nil
 }
 
 // An AckRequest asks the replica for its offset, once a given group of changes has been sent.
@@ -190,7 +211,8 @@ func (f *Feed) Append(dst []byte, s *object.Space, nowMS int64) (out []byte, mor
 		return dst, false, f.Note()
 	}
 	f.out.Buf = dst
-	f.writeQueued()
+	q, whole := f.asked.Load(), false // first, so that the request follows the functions that it covers
+	f.takeQueued()
 	defer func() { f.out.Buf = nil }()
 	if f.emptied {
 		f.emptied = false
@@ -200,13 +222,18 @@ func (f *Feed) Append(dst []byte, s *object.Space, nowMS int64) (out []byte, mor
 		f.command(db, "FLUSHDB")
 	}
 	f.replaced = nil
-	q, whole := f.asked.Load(), false
 	if q != nil && q.Number > f.answered {
 		whole = f.stream.Flush() >= q.Group
 	}
-	for from := len(dst); ; {
+	if f.due != nil && f.stream.FlushSoon() && f.stream.Given() < f.dueAfter {
+		f.stream.Flush() // only wakes the log's writer
+	}
+	for from, given := len(dst), f.stream.Given(); ; {
 		if err := f.sendWhole(s, nowMS, from+appendBytesMax); err != nil {
 			return f.out.Buf, false, err
+		}
+		if len(f.whole) == 0 && f.group >= f.dueAfter {
+			f.writeQueued(&f.due)
 		}
 		if len(f.whole) > 0 || len(f.out.Buf)-from >= appendBytesMax {
 			return f.out.Buf, true, nil
@@ -216,6 +243,9 @@ func (f *Feed) Append(dst []byte, s *object.Space, nowMS int64) (out []byte, mor
 		case lost:
 			return f.out.Buf, false, ErrReplicaBehind
 		case records == nil:
+			if given >= f.dueAfter {
+				f.writeQueued(&f.due)
+			}
 			if whole {
 				f.out.Buf = append(f.out.Buf, GetAckCommand...)
 				f.answered = q.Number
