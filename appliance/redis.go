@@ -174,6 +174,7 @@ func (p *redisPart) newFollower() *migration.Follower {
 	c := &p.config.Redis
 	text := c.Settings.Text
 	f := &migration.Follower{SyncLog: p.newLogSync(), Spool: ".", Note: func(text string) { p.log.Info("[replication] " + text) }}
+	f.OnReplace = func() { p.server.ResyncReplicas() }
 	for _, l := range c.Listeners {
 		f.Port = l.Port
 	}

@@ -2,6 +2,7 @@ package migration
 
 import (
 	"bufio"
+	"context"
 	"crypto/tls"
 	"errors"
 	"fmt"
@@ -95,7 +96,10 @@ var errRefused = errors.New("refused")
 var errLogin = errors.New("")
 
 // dial connects and logs in.
-func (e *Endpoint) dial() (*link, error) {
+func (e *Endpoint) dial() (*link, error) { return e.dialContext(context.Background()) }
+
+// dialContext is like dial, but gives up when ctx ends.
+func (e *Endpoint) dialContext(ctx context.Context) (*link, error) {
 	d := &net.Dialer{Timeout: dialTimeout}
 	var conn net.Conn
 	var err error
@@ -109,9 +113,9 @@ func (e *Endpoint) dial() (*link, error) {
 				return nil, err
 			}
 		}
-		conn, err = tls.DialWithDialer(d, e.Network, e.Address, settings)
+		conn, err = (&tls.Dialer{NetDialer: d, Config: settings}).DialContext(ctx, e.Network, e.Address)
 	} else {
-		conn, err = d.Dial(e.Network, e.Address)
+		conn, err = d.DialContext(ctx, e.Network, e.Address)
 	}
 	if err != nil {
 		return nil, err
@@ -120,6 +124,7 @@ func (e *Endpoint) dial() (*link, error) {
 		conn = &pinged{conn, e.Quiet}
 	}
 	l := &link{Conn: conn, in: bufio.NewReaderSize(conn, 64<<10)}
+	defer l.closeWhenDone(ctx)()
 	if e.Password != "" {
 		words := []string{"AUTH", e.User, e.Password}
 		if e.User == "" {
@@ -137,6 +142,11 @@ func (e *Endpoint) dial() (*link, error) {
 		}
 	}
 	return l, nil
+}
+
+// closeWhenDone closes the link when ctx ends, unless `stop` is called first.
+func (l *link) closeWhenDone(ctx context.Context) (stop func() bool) {
+	return context.AfterFunc(ctx, func() { l.Close() })
 }
 
 // ask sends a request whose reply is a line or a bulk string.

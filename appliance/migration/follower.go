@@ -12,24 +12,28 @@ import (
 // Follower makes a server replicate a master, for REPLICAOF. As in Redis, the server's data is removed when the
 // master's dump arrives.
 type Follower struct {
-	Source  func(host string, port int) Endpoint // returns the master, with its credentials
-	Target  func() (Endpoint, error)             // returns the server itself, with its credentials
-	Port    int                                  // the port announced to the master
-	SyncLog func() error                         // see Config
-	Spool   string
-	Note    func(string)
+	Source    func(host string, port int) Endpoint // returns the master, with its credentials
+	Target    func() (Endpoint, error)             // returns the server itself, with its credentials
+	Port      int                                  // the port announced to the master
+	SyncLog   func() error                         // see Config
+	OnReplace func()                               // see Config
+	Spool     string
+	Note      func(string)
 
 	mu       sync.Mutex
 	stop     context.CancelFunc
 	ended    chan struct{} // closed when the latest run ends; nil: there was none
-	progress *Progress     // of the current run; nil: none
+	progress *Progress     // of the latest run; nil: the server is no replica
+	isFormer bool          // `progress` belongs to the previous master
 }
 
 // Follow implements replica.Follower. Replication from any previous master ends first.
 func (f *Follower) Follow(host string, port int) {
-	f.End()
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	if f.isFormer = true; f.stop != nil {
+		f.stop()
+	}
 	ctx, stop := context.WithCancel(context.Background())
 	before, ended := f.ended, make(chan struct{})
 	f.stop, f.ended = stop, ended
@@ -43,25 +47,42 @@ func (f *Follower) Follow(host string, port int) {
 }
 
 // End implements replica.Follower.
-func (f *Follower) End() {
+func (f *Follower) End() <-chan struct{} {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.stop != nil {
 		f.stop()
 	}
 	f.stop, f.progress = nil, nil
+	return f.ended
 }
 
 // Status implements replica.Follower.
 func (f *Follower) Status() replication.FollowerStatus {
 	f.mu.Lock()
-	p := f.progress
+	p, isFormer := f.progress, f.isFormer
 	f.mu.Unlock()
 	if p == nil {
 		return replication.FollowerStatus{Offset: -1}
 	}
 	following := p.Following.Load()
-	return replication.FollowerStatus{Syncing: p.Syncing.Load() && !following, Loading: p.Loading.Load() && !following, Up: following && p.Linked.Load(), Offset: p.Offset.Load()}
+	return replication.FollowerStatus{Syncing: p.Syncing.Load() && !following, Loading: p.isPartial(), Up: following && p.Linked.Load() && !isFormer,
+		Offset: p.Offset.Load(), LostAt: p.LostAt.Load()}
+}
+
+// isPartial reports whether a replica has only a part of a dump.
+func (p *Progress) isPartial() bool { return p.Loading.Load() && !p.Following.Load() }
+
+// nextProgress returns the Progress of a new run. The replica still has the data that the last run, which may be nil,
+// has left.
+func nextProgress(last *Progress) *Progress {
+	p := &Progress{}
+	if p.Offset.Store(-1); last != nil {
+		p.Offset.Store(last.Offset.Load())
+		p.Loading.Store(last.isPartial())
+		p.LostAt.Store(last.LostAt.Load())
+	}
+	return p
 }
 
 // refusedRetryEvery is the retry interval if the target cannot hold the master's data. Each attempt makes the master
@@ -72,17 +93,16 @@ const refusedRetryEvery = 30 * time.Second
 func (f *Follower) run(ctx context.Context, source func() Endpoint) {
 	said := ""
 	for ctx.Err() == nil {
-		p := &Progress{}
-		p.Offset.Store(-1)
 		f.mu.Lock()
+		p := nextProgress(f.progress)
 		if ctx.Err() == nil { // otherwise a new run has started
-			f.progress = p
+			f.progress, f.isFormer = p, false
 		}
 		f.mu.Unlock()
 		master := source() // the password may have changed
 		target, err := f.Target()
 		if err == nil {
-			err = Run(ctx, Config{Source: master, Target: target, Replace: true, Port: f.Port, SyncLog: f.SyncLog, Spool: f.Spool, Note: f.Note}, p)
+			err = Run(ctx, Config{Source: master, Target: target, Replace: true, Port: f.Port, SyncLog: f.SyncLog, OnReplace: f.OnReplace, Spool: f.Spool, Note: f.Note}, p)
 		}
 		if err != nil && !errors.Is(err, context.Canceled) && err.Error() != said {
 			said = err.Error()

@@ -28,6 +28,7 @@ type Config struct {
 	KeysPerSecond  int           // the maximum rate for loading the dump; 0: no limit
 	Spool          string        // folder for the spool files; "": the system's
 	SyncLog        func() error  // returns when the target's log has all its changes on disk; nil: the target has no log
+	OnReplace      func()        // called before Replace removes the data; may be nil
 	Note           func(string)  // receives messages for the user
 }
 
@@ -45,11 +46,12 @@ type Progress struct {
 	Behind       atomic.Int64 // bytes of commands that have arrived and are not applied
 	HeardMS      atomic.Int64 // when the import last processed a command or the dump
 	Refused      atomic.Int64
-	First        atomic.Pointer[string] // the target's first error
-	Evicted      atomic.Int64           // keys that the target has evicted meanwhile; set at the end
-	Missing      atomic.Int64           // keys that the target lacks, as far as that can be counted; set at the end
-	MayBeDeleted atomic.Bool            // set at the end: deletions by the target's own clients would explain Missing
-	LeftOut      atomic.Int64           // keys that were skipped because their values have a module's type
+	First        atomic.Pointer[string]    // the target's first error
+	Evicted      atomic.Int64              // keys that the target has evicted meanwhile; set at the end
+	Missing      atomic.Int64              // keys that the target lacks, as far as that can be counted; set at the end
+	MayBeDeleted atomic.Bool               // set at the end: deletions by the target's own clients would explain Missing
+	LostAt       atomic.Pointer[time.Time] // when the source was last disconnected after the dump
+	LeftOut      atomic.Int64              // keys that were skipped because their values have a module's type
 }
 
 // keyCount returns "1 key" or "n keys".
@@ -65,7 +67,7 @@ func Run(ctx context.Context, c Config, p *Progress) error {
 	if c.File != "" {
 		return runFile(ctx, c, p)
 	}
-	s := &source{endpoint: c.Source, port: c.Port, linked: &p.Linked, asked: make(chan struct{}, 1), syncLog: c.SyncLog}
+	s := &source{endpoint: c.Source, port: c.Port, progress: p, asked: make(chan struct{}, 1), syncLog: c.SyncLog}
 	for _, spool := range []**spool{&s.dump, &s.commands} {
 		var err error
 		if *spool, err = newSpool(c.Spool); err != nil {
@@ -84,7 +86,9 @@ func Run(ctx context.Context, c Config, p *Progress) error {
 	}
 	var l *link
 	if err == nil {
-		l, err = s.begin()
+		if l, err = s.begin(ctx); err != nil && ctx.Err() != nil {
+			err = ctx.Err()
+		}
 	}
 	if err != nil {
 		if m.target != nil {
@@ -164,20 +168,21 @@ type migration struct {
 }
 
 func (m *migration) run(ctx context.Context, stop func()) error {
-	interrupted := context.AfterFunc(ctx, func() { // a partial dump is useless
+	keepDump := context.AfterFunc(ctx, func() { // a partial dump is useless
 		if !m.progress.Following.Load() {
 			m.source.dump.end(context.Canceled)
 			m.source.dump.close()
 		}
 	})
-	defer interrupted()
-	if err := m.restore(ctx); err != nil {
+	defer keepDump()
+	if err := m.restore(ctx, keepDump); err != nil {
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
 		return err
 	}
 	m.progress.HeardMS.Store(m.beganMS)
+	m.progress.Offset.Store(m.source.start)
 	m.progress.Following.Store(true)
 	m.source.dump.close()
 	done := make(chan struct{})
@@ -197,8 +202,9 @@ func (m *migration) run(ctx context.Context, stop func()) error {
 	return <-missed
 }
 
-// restore puts the dump into the target.
-func (m *migration) restore(ctx context.Context) error {
+// restore puts the dump into the target. A replica that has removed its own data loads the whole dump even if ctx ends;
+// keepDump reports whether that is still possible.
+func (m *migration) restore(ctx context.Context, keepDump func() bool) error {
 	p := m.progress
 	if m.config.Replace { // until the source's dump is complete, the target may have the only copy of the data
 		if err := m.source.dump.whole(); err != nil {
@@ -207,7 +213,13 @@ func (m *migration) restore(ctx context.Context) error {
 		if err := m.checkDump(); err != nil {
 			return err
 		}
-		p.Loading.Store(true)
+		if !keepDump() {
+			return ctx.Err()
+		}
+		p.Offset.Store(-1)
+		if p.Loading.Store(true); m.config.OnReplace != nil {
+			m.config.OnReplace()
+		}
 		if err := errors.Join(m.send("FLUSHALL", "FLUSHALL"), m.send("FUNCTION FLUSH", "FUNCTION", "FLUSH")); err != nil {
 			return err
 		}

@@ -26,7 +26,7 @@ type source struct {
 	total    atomic.Int64 // size of the dump; 0: unknown
 	applied  atomic.Int64 // bytes of commands applied so far
 	port     int
-	linked   *atomic.Bool
+	progress *Progress
 	asked    chan struct{} // the source has requested an acknowledgement
 
 	syncLog func() error
@@ -48,12 +48,12 @@ const (
 func (s *source) offset() int64 { return s.start + s.commands.came() }
 
 // begin asks for the dump.
-func (s *source) begin() (*link, error) {
-	l, err := s.endpoint.dial()
+func (s *source) begin(ctx context.Context) (*link, error) {
+	l, err := s.endpoint.dialContext(ctx)
 	if err != nil {
 		return nil, err
 	}
-	text, err := s.sync(l, "?", -1)
+	text, err := s.sync(ctx, l, "?", -1)
 	if err != nil {
 		l.Close()
 		return nil, err
@@ -71,7 +71,8 @@ func (s *source) begin() (*link, error) {
 	return l, nil
 }
 
-func (s *source) sync(l *link, id string, from int64) (reply string, err error) {
+func (s *source) sync(ctx context.Context, l *link, id string, from int64) (reply string, err error) {
+	defer l.closeWhenDone(ctx)()
 	port := s.port
 	if s.endpoint.AnnouncedPort != 0 {
 		port = s.endpoint.AnnouncedPort
@@ -100,7 +101,9 @@ func (s *source) run(ctx context.Context, l *link, note func(string)) {
 	if err == io.EOF {
 		err = io.ErrUnexpectedEOF
 	}
-	s.dump.end(cmp.Or(err, io.EOF))
+	if s.dump.end(cmp.Or(err, io.EOF)); err != nil {
+		l.Close()
+	}
 	for err == nil {
 		err = s.receive(ctx, l)
 		l.Close()
@@ -122,9 +125,9 @@ func (s *source) run(ctx context.Context, l *link, note func(string)) {
 // again reconnects, and asks the source to resume after the last byte received.
 func (s *source) again(ctx context.Context) (l *link, err error) {
 	for deadline := time.Now().Add(retryFor); ; {
-		if l, err = s.endpoint.dial(); err == nil {
+		if l, err = s.endpoint.dialContext(ctx); err == nil {
 			var text string
-			if text, err = s.sync(l, *s.id.Load(), s.offset()+1); err == nil {
+			if text, err = s.sync(ctx, l, *s.id.Load(), s.offset()+1); err == nil {
 				if words := strings.Fields(text); len(words) > 0 && words[0] == "CONTINUE" {
 					if len(words) > 1 {
 						s.id.Store(&words[1])
@@ -149,8 +152,7 @@ func (s *source) again(ctx context.Context) (l *link, err error) {
 
 // receiveDump spools the dump, which has either an announced length or an end marker.
 func (s *source) receiveDump(ctx context.Context, l *link) error {
-	stop := context.AfterFunc(ctx, func() { l.Close() })
-	defer stop()
+	defer l.closeWhenDone(ctx)()
 	head, err := l.line()
 	if err != nil {
 		return err
@@ -190,8 +192,13 @@ func (s *source) receiveTo(l *link, mark []byte) error {
 
 // receive spools the commands, and acknowledges the offset to the source.
 func (s *source) receive(ctx context.Context, l *link) error {
-	s.linked.Store(true)
-	defer s.linked.Store(false)
+	s.progress.Linked.Store(true)
+	defer func() {
+		if s.progress.Following.Load() {
+			s.progress.LostAt.Store(new(time.Now()))
+		}
+		s.progress.Linked.Store(false)
+	}()
 	ctx, stop := context.WithCancel(ctx)
 	acknowledged := make(chan struct{})
 	go func() { // ends when `stop` is signaled

@@ -173,7 +173,7 @@ func (m *migration) askHowFar(info infoFields) (hasArrived func() bool, err erro
 		asked, replicas := m.ackRequests.Load(), info["connected_slaves"]
 		count, err := l.ask("WAIT", replicas, "100")
 		if n, _ := strconv.ParseInt(count, 10, 64); err != nil || isCaughtUp || n >= info.number("connected_slaves") {
-			return func() bool { return m.ackRequests.Load() > asked && s.linked.Load() }, err
+			return func() bool { return m.ackRequests.Load() > asked && s.progress.Linked.Load() }, err
 		}
 		if info, err = l.info("replication"); err != nil {
 			return nil, err

@@ -28,6 +28,7 @@ type shown struct {
 	resp3      atomic.Bool
 	subscribed atomic.Bool
 	monitors   atomic.Bool
+	follows    atomic.Bool
 	noTouch    atomic.Bool
 
 	libraryName, libraryVersion atomic.Pointer[string] // CLIENT SETINFO
@@ -114,6 +115,9 @@ func (s *session) flags() string {
 	if x.copy.Load() != nil {
 		out += "S"
 	}
+	if x.follows.Load() {
+		out += "M"
+	}
 	if x.monitors.Load() {
 		out += "O"
 	}
@@ -182,8 +186,11 @@ func (s *session) line(nowMS int64, asks bool) string {
 		x.subs[0].Load(), x.subs[1].Load(), x.subs[2].Load(), x.queued.Load(), query, output, 1024+output, cmd, user, redirect, dialect, library)
 }
 
-// kind returns the client's type: normal, pubsub or replica.
+// kind returns the client's type: normal, pubsub, master or replica.
 func (s *session) kind() string {
+	if s.shown.follows.Load() {
+		return "master"
+	}
 	if s.shown.copy.Load() != nil {
 		return "replica"
 	}
@@ -357,7 +364,7 @@ func clientKill(c *command.Call) {
 	}
 	n := 0
 	for _, other := range s.worker.server.clients.all() {
-		if f.matches(other, s) {
+		if f.matches(other, s) && !other.shown.follows.Load() { // the follower would lose changes that it has acknowledged
 			other.kill(s)
 			n++
 		}

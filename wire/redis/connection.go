@@ -3,6 +3,7 @@ package redis
 import (
 	"crypto/rand"
 	"encoding/hex"
+	"math"
 	"net/netip"
 
 	"github.com/pandabeardb/panda/wire"
@@ -37,11 +38,17 @@ func (s *session) protectedModeAdmits(peer wire.Peer) bool {
 // The method `limits` applies the client's current limits to its request parser.
 func (s *session) limits() { s.Limit(&s.request) }
 
+// followerBulkMax replaces proto-max-bulk-len for a master's commands.
+const followerBulkMax = min(1<<40, math.MaxInt/2)
+
 // Limit applies the client's current limits to `input`. This method and the following ones are for cluster/forward,
 // which reads requests before the session does.
 func (s *session) Limit(input *resp.Request) {
 	k := &s.worker.server.knobs
 	input.MaxBulk, input.MaxQuery, input.Unauthenticated = int(k.maxBulk.Load()), int(k.maxQuery.Load()), !s.authenticated
+	if s.follows { // a RESTORE contains a whole key
+		input.MaxBulk, input.MaxQuery = followerBulkMax, 0
+	}
 }
 
 // MaxSparseBytes returns hll-sparse-max-bytes.
@@ -92,6 +99,7 @@ func (s *session) login(name, password string) bool {
 	srv := s.worker.server
 	if srv.replica.IsFollower(name, password) {
 		s.user, s.authenticated, s.denied, s.follows = acl.New(srv.table).Default(), true, false, true
+		s.shown.follows.Store(true)
 		s.limits()
 		return true
 	}

@@ -15,7 +15,9 @@ func (s *session) do(args [][]byte) {
 	w := s.worker
 	row := w.row
 	if w.row = nil; row == nil {
-		row = w.server.table.Find(args)
+		if row = w.server.table.Find(args); row == nil && s.follows { // rename-command must not stop replication
+			row = w.server.table.FindOriginal(args)
+		}
 	}
 	if !command.Names(row, args) || row.Run == nil {
 		s.doUnknown(row, args)
@@ -27,7 +29,7 @@ func (s *session) do(args [][]byte) {
 	}
 	if (w.server.running.Load() != nil || w.server.busy.Load() != nil) && row.Flags&command.AllowBusy == 0 {
 		if r := w.awaitScript(); r != nil {
-			s.refuse(row, r.busyText())
+			s.refuseAsBusy(row, args, r)
 			return
 		}
 	}
@@ -40,6 +42,10 @@ func (s *session) do(args [][]byte) {
 	if w.oom = false; !s.isUnrestricted() || (row.Flags&command.DenyOOM != 0 || row.Scripts) && (!w.Handle.HasRoom() || s.request.IsLong()) {
 		if text := s.refusalFor(row, args); text != "" {
 			s.refuse(row, text)
+			return
+		}
+		if w.server.replica.IsCatchingUp() && s.needsAllData(row) {
+			s.retrySoon(args)
 			return
 		}
 	}
@@ -128,7 +134,19 @@ const (
 func (s *session) isUnrestricted() bool {
 	srv := s.worker.server
 	return s.authenticated && !s.follows && s.refusal == "" && s.tx == nil && s.user.Free() && !s.subs.any() &&
-		srv.knobs.smallLimit.Load() == nil && !srv.lacksReplicas() && !srv.saving.failed.Load() && !srv.replica.Active()
+		srv.knobs.smallLimit.Load() == nil && !srv.lacksReplicas() && !srv.saving.failed.Load() && srv.replica.IsSettledMaster()
+}
+
+// needsAllData reports whether a request must wait until a promoted replica has applied its former master's last
+// changes. Those changes would otherwise overwrite newer writes.
+func (s *session) needsAllData(row *command.Spec) bool {
+	switch {
+	case s.follows || s.trusted || row.Name == "ping" || row.Name == "replicaof" || row.Name == "slaveof":
+		return false
+	case s.tx != nil:
+		return row.Name == "exec" && s.tx.lacks&command.Loading != 0
+	}
+	return row.Flags&command.Loading == 0
 }
 
 // refusalFor returns the error if the client may not run a command now, or else "".
@@ -227,7 +245,7 @@ func (w *worker) run(row *command.Spec, args [][]byte) {
 	w.mayGiveUp = false
 	if busy := w.gaveUp; busy != nil {
 		w.gaveUp = nil
-		session.refuse(row, busy.busyText())
+		session.refuseAsBusy(row, args, busy)
 		return
 	}
 	if row.Scripts && srv.monitors.any() {

@@ -3,6 +3,11 @@ package redis
 import (
 	"strings"
 	"testing"
+	"time"
+
+	"github.com/pandabeardb/panda/internal/testenv"
+	"github.com/pandabeardb/panda/wire/redis/conf"
+	"github.com/pandabeardb/panda/wire/redis/replication"
 )
 
 // TestMasterChangeAppliesToExpiredKey checks that a master's change applies to a key's old value, even if the key has expired locally
@@ -62,4 +67,94 @@ func TestMinReplicasApplies(t *testing.T) {
 	c.expect("+OK", "replicaof", "127.0.0.1", "1")
 	c.expect(":1", "eval", "return redis.call('incr', 'n')", "0")
 	c.expect(":2", "eval", "#!lua\nreturn redis.call('incr', 'n')", "0")
+}
+
+// dialAsMaster returns a client with the rights of the follower.
+func (r *rig) dialAsMaster() *rigClient {
+	c, token := r.dial(), r.server.FollowerToken()
+	c.expect("+OK", "auth", token, token)
+	return c
+}
+
+// The rig's clients alternate between two loops.
+func TestMastersCommandWaitsForABusyScript(t *testing.T) {
+	r := newRig(t)
+	runs, otherLoop, sameLoop := r.dial(), r.dialAsMaster(), r.dialAsMaster()
+	runs.call("config", "set", "busy-reply-threshold", "0")
+	r.server.env.Breathe = func(int, int) {
+		if r.server.busy.Load().is(runKilled) {
+			return
+		}
+		for _, c := range []*rigClient{otherLoop, sameLoop} {
+			_, next := c.session.Feed([]byte("incr n\r\n"), &c.out)
+			c.after(next)
+		}
+		r.server.busy.Load().state.Or(runKilled)
+	}
+	runs.call("eval", "while true do end", "0")
+	runs.expect("$1 2", "get", "n")
+}
+
+func TestMasterIsExemptFromRulesForClients(t *testing.T) {
+	r := newRig(t)
+	r.server.conf.Directives = []conf.Directive{{Name: "rename-command", Args: []string{"FLUSHALL", ""}}, {Name: "rename-command", Args: []string{"FUNCTION", "f"}}}
+	if err := r.server.renameCommands(); err != nil {
+		t.Fatal(err)
+	}
+	c := r.dial()
+	c.expect("+OK", "config", "set", "proto-max-bulk-len", "1mb", "client-query-buffer-limit", "1mb")
+	master := r.dialAsMaster()
+	c.expect(":0", "client", "kill", "type", "normal") // as Sentinel does during a failover
+	master.expect("+OK", "flushall")
+	master.expect("+OK", "function", "flush")
+	master.expect("+OK", "set", "large", strings.Repeat("x", 2<<20))
+	if !master.parked {
+		t.Error("the idle timeout applies")
+	}
+}
+
+// A fakeFollower has the given status, and has applied everything when `applied` is closed.
+type fakeFollower struct {
+	idleFollower
+	status  replication.FollowerStatus
+	applied chan struct{}
+}
+
+func (f *fakeFollower) End() <-chan struct{}               { return f.applied }
+func (f *fakeFollower) Status() replication.FollowerStatus { return f.status }
+
+func (r *rig) follow(f *fakeFollower) {
+	r.server.replica = replication.NewState(f, func(string) {})
+	r.server.replica.Follow("master", 1)
+}
+
+func TestPromotedReplicaAppliesReceivedChangesFirst(t *testing.T) {
+	r, f := newRig(t), &fakeFollower{applied: make(chan struct{})}
+	r.follow(f)
+	master, writer, transaction := r.dialAsMaster(), r.dial(), r.dial()
+	writer.expect("+OK", "replicaof", "no", "one")
+	writer.expect("+PONG", "ping")
+	writer.expect("", "set", "k", "new")
+	transaction.pipeline("multi; incr n; exec")
+	master.pipeline("set k old; set n 5")
+	close(f.applied)
+	testenv.Await(t, "the end of the promotion", r.server.replica.IsSettledMaster)
+	r.resume()
+	writer.expectNext("+OK")
+	transaction.expectNext(":6")
+	writer.expect("$3 new", "get", "k")
+}
+
+func TestInfoOfADisconnectedReplica(t *testing.T) {
+	for want, status := range map[string]replication.FollowerStatus{
+		"slave_repl_offset:0\r\nmaster_link_down_since_seconds:-1\r\n": {Offset: -1},
+		"slave_repl_offset:7\r\nmaster_link_down_since_seconds:10":     {Offset: 7, LostAt: new(time.Now().Add(-100_000 * time.Second))},
+		"\nloading:1\r\n": {Loading: true},
+	} {
+		r := newRig(t)
+		r.follow(&fakeFollower{status: status})
+		if info := r.dial().call("info", "replication", "persistence"); !strings.Contains(info, want) {
+			t.Errorf("no %q in %q", want, info)
+		}
+	}
 }

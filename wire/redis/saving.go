@@ -201,7 +201,7 @@ const dumpRetry = 5 * time.Second
 func (srv *Server) saveIfDue(nowMS int64) {
 	d := srv.dumps()
 	srv.saving.failed.Store(d.Err != nil && srv.conf.On("stop-writes-on-bgsave-error") && srv.savePoints() != "")
-	if srv.env.Saver == nil || d.Running || d.Err != nil && time.Since(d.Tried) < dumpRetry {
+	if srv.env.Saver == nil || d.Running || srv.replica.Loading() || d.Err != nil && time.Since(d.Tried) < dumpRetry {
 		return
 	}
 	changes, waited := srv.changes()-d.Changes, nowMS-srv.env.StartedAtMS
@@ -215,6 +215,9 @@ func (srv *Server) saveIfDue(nowMS int64) {
 
 // SavesAtEnd reports whether the server should write a dump when it stops.
 func (srv *Server) SavesAtEnd() bool {
+	if srv.replica.Loading() { // the last dump is complete, unlike the data
+		return false
+	}
 	end := srv.saving.atEnd.Load()
 	if end == savedIfBehind {
 		d := srv.dumps()
@@ -263,7 +266,7 @@ func infoPersistence(w *worker, i *infoWriter) {
 		current, total = max(0, now-d.BeganMS)/1000, t.Items
 	}
 	aof := flag(srv.conf.Shown("appendonly") == "yes")
-	i.lines("loading", 0, "async_loading", 0, "current_cow_peak", 0, "current_cow_size", 0, "current_cow_size_age", 0, "current_fork_perc", "0.00",
+	i.lines("loading", flag(srv.replica.Loading()), "async_loading", 0, "current_cow_peak", 0, "current_cow_size", 0, "current_cow_size_age", 0, "current_fork_perc", "0.00",
 		"current_save_keys_processed", d.Keys, "current_save_keys_total", total, "rdb_changes_since_last_save", srv.changes()-d.Changes,
 		"rdb_bgsave_in_progress", flag(d.Running), "rdb_last_save_time", srv.lastSave(), "rdb_last_bgsave_status", status, "rdb_last_bgsave_time_sec", took,
 		"rdb_current_bgsave_time_sec", current, "rdb_saves", d.Count, "rdb_last_cow_size", 0, "rdb_last_load_keys_expired", 0, "rdb_last_load_keys_loaded", 0,

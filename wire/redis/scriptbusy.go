@@ -48,6 +48,9 @@ func (s *session) answerBusy(c *command.Call, args [][]byte) {
 	srv, text := s.worker.server, ""
 	row, busy := srv.table.Find(args), srv.busy.Load()
 	switch {
+	case s.follows:
+		s.retrySoon(args)
+		return
 	case command.IsHTTP(args[0]):
 		s.refuseHTTP()
 		return
@@ -75,6 +78,15 @@ func (s *session) answerBusy(c *command.Call, args [][]byte) {
 	}
 	c.Begin(row, args)
 	row.Run(c)
+}
+
+// refuseAsBusy refuses a request because of a busy script. A master's command waits instead, or it would be lost.
+func (s *session) refuseAsBusy(row *command.Spec, args [][]byte, script *scriptRun) {
+	if s.follows {
+		s.retrySoon(args)
+	} else {
+		s.refuse(row, script.busyText())
+	}
 }
 
 // whileBusy reports whether a command may run while a script is busy. Such commands deal with the script or affect only

@@ -144,8 +144,7 @@ func New(env Env) (*Server, error) {
 		_ = s.applyMemory() // this limit was valid before, so it cannot fail
 		s.knobs.mu.Unlock()
 		if setting != "" { // replicas must resync: otherwise, if the new master is one of them, both servers would be emptied
-			s.replica.Replicas.ForceFullSync()
-			s.closeReplicas("")
+			s.ResyncReplicas()
 			s.unblockDemoted()
 		}
 	})
@@ -185,6 +184,13 @@ func (s *Server) followConfigured() error {
 	}
 	s.replica.Follow(words[0], int(port))
 	return nil
+}
+
+// ResyncReplicas disconnects this server's replicas, and makes them start a full resynchronization. They keep their data
+// until this server has a complete copy again.
+func (s *Server) ResyncReplicas() {
+	s.replica.Replicas.ForceFullSync()
+	s.closeReplicas("")
 }
 
 // FollowerToken returns the token that the Follower's client uses as both its name and its password.

@@ -40,6 +40,7 @@ type session struct {
 	relay         *replication.Relay // nil: the client sees this server's own role
 	recalls       int                // how often the postponed request was tried, see ready.go
 	needsFlash    bool               // that request lacks values from flash. Unlike fetches.Awaits, this does not change when a read finishes
+	retries       bool               // see retrySoon
 	replies       replies
 	pushed        []byte // pushes that are sent although replies are off, or before a script's reply
 	preceding     []byte // messages that go before the reply, see messageorder.go
@@ -201,7 +202,7 @@ func (s *session) rest(out *wire.Out) wire.Next {
 	if s.syncing.Sends() {
 		return wire.Park
 	}
-	if s.listens() {
+	if s.listens() || s.follows { // the idle timeout spares a sleeping session
 		out.ResumeAtMS = s.syncing.ResumeAtMS()
 		return wire.Sleep
 	}
@@ -216,6 +217,10 @@ func (s *session) listens() bool {
 // sleep returns the wire.Next value for a session whose command is blocked or postponed.
 func (s *session) sleep(out *wire.Out) wire.Next {
 	w := s.worker
+	if s.retries {
+		out.ResumeAtMS = out.NowMS + retrySoonMS
+		return wire.Sleep
+	}
 	if s.postponed != nil && (s.needsFlash || !w.server.pause.active(w.SeenMS)) || s.waiter != nil && s.waiter.inBackground {
 		return wire.Wait // fetches, the log and background commands finish on their own, even if the client has disconnected
 	}

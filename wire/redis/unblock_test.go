@@ -45,7 +45,7 @@ func TestEndedWaiterTakesNothing(t *testing.T) {
 type idleFollower struct{}
 
 func (idleFollower) Follow(string, int)                 {}
-func (idleFollower) End()                               {}
+func (idleFollower) End() <-chan struct{}               { return nil }
 func (idleFollower) Status() replication.FollowerStatus { return replication.FollowerStatus{Up: true} }
 
 func TestDemotionEndsBlockedCommands(t *testing.T) {

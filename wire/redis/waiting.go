@@ -356,10 +356,19 @@ func (s *session) postpone(args [][]byte) {
 	s.worker.server.postponed.Add(1)
 }
 
+// retrySoonMS is the interval at which a request is tried after retrySoon.
+const retrySoonMS = 5
+
+// retrySoon postpones a request that waits for something that does not resume the session.
+func (s *session) retrySoon(args [][]byte) {
+	s.postpone(args)
+	s.retries = true
+}
+
 // forgetPostponed removes and returns the postponed request, or returns nil.
 func (s *session) forgetPostponed() (args [][]byte) {
 	if args = s.postponed; args != nil {
-		s.postponed, s.needsFlash = nil, false
+		s.postponed, s.needsFlash, s.retries = nil, false, false
 		s.worker.server.postponed.Add(-1)
 	}
 	return args

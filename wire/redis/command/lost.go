@@ -10,7 +10,7 @@ import (
 // server could not.
 var lostWrites = []string{
 	"OOM ", "EXECABORT ", ErrTooLong, ErrOldPeers, ErrSyntax, "ERR unknown command", "ERR unknown subcommand", "ERR wrong number of arguments",
-	"ERR DB index is out of range", "ERR SELECT is not allowed", "ERR Bad data format", "ERR DUMP payload",
+	"ERR DB index is out of range", "ERR SELECT is not allowed", "ERR Bad data format", "ERR DUMP payload", "ERR Protocol error",
 	"ERR Invalid stream ID", "ERR unknown argument", // options that this server lacks
 }
 

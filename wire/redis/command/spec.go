@@ -157,6 +157,17 @@ func (t *Table) Find(args [][]byte) *Spec {
 			r = other
 		}
 	}
+	if r == nil || r.subcommands == nil { // the usual case needs no call
+		return r
+	}
+	return subcommandOf(r, args)
+}
+
+// FindOriginal is like Find, but ignores rename-command.
+func (t *Table) FindOriginal(args [][]byte) *Spec { return subcommandOf(t.Named(args[0]), args) }
+
+// subcommandOf returns the subcommand of r that a request names, or else r, which may be nil.
+func subcommandOf(r *Spec, args [][]byte) *Spec {
 	if r != nil && r.subcommands != nil && len(args) > 1 {
 		if sub := r.Subcommand(args[1]); sub != nil {
 			return sub

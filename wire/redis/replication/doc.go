@@ -30,4 +30,5 @@
 //  2. Every change is either sent to the replica or covered by sending the whole key.
 //  3. A replica accepts only its master's changes, unless replica-read-only is off.
 //  4. While a replica loads its master's dump, clients get LOADING and never see partial data.
+//  5. After a promotion, no client reads or writes before the server has applied all that it had received.
 package replication

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/pandabeardb/panda/wire/redis/command"
 )
@@ -16,16 +17,18 @@ import (
 // A Follower copies a master's data and then applies the master's changes. Its methods never block.
 type Follower interface {
 	Follow(host string, port int)
-	End()
+	// End stops receiving. The channel is closed when everything received has been applied; nil means that it has been.
+	End() <-chan struct{}
 	Status() FollowerStatus
 }
 
 // FollowerStatus is the progress of a Follower.
 type FollowerStatus struct {
-	Syncing bool  // the master's dump is being transferred or loaded
-	Loading bool  // the dump is being loaded, and the old data is gone
-	Up      bool  // the master's changes are arriving
-	Offset  int64 // in the master's stream; -1: the master has not answered yet
+	Syncing bool       // the master's dump is being transferred or loaded
+	Loading bool       // the old data is gone, and the dump is not completely loaded
+	Up      bool       // the master's changes are arriving
+	Offset  int64      // in the master's stream; -1: the server has no complete copy
+	LostAt  *time.Time // when the link last went down; nil: it has never been up
 }
 
 // State records whether this server is a replica, and of which master.
@@ -39,12 +42,20 @@ type State struct {
 	follower Follower // nil: the server cannot become a replica
 	token    string
 	changed  func(setting string) // called with the new value of replicaof
-	active   atomic.Bool
+	role     atomic.Uint32
 
-	mu   sync.Mutex
-	host string
-	port int
+	mu         sync.Mutex
+	host       string
+	port       int
+	promotions int // counts the calls of End on a replica
 }
+
+// The values of State.role.
+const (
+	asMaster = iota
+	asReplica
+	asPromoted // a master whose follower is still applying what it has received
+)
 
 // NewState returns the State of a server that is not a replica.
 func NewState(f Follower, changed func(setting string)) *State {
@@ -52,14 +63,23 @@ func NewState(f Follower, changed func(setting string)) *State {
 }
 
 // Active reports whether the server is a replica.
-func (s *State) Active() bool { return s.active.Load() }
+func (s *State) Active() bool { return s.role.Load() == asReplica }
+
+// IsCatchingUp reports whether the server has been promoted, but has not applied all that it has received yet.
+func (s *State) IsCatchingUp() bool { return s.role.Load() == asPromoted }
+
+// IsSettledMaster reports whether the server is neither a replica nor catching up.
+func (s *State) IsSettledMaster() bool { return s.role.Load() == asMaster }
+
+// Loading reports whether the server is a replica that has only a part of its master's dump.
+func (s *State) Loading() bool { return s.Active() && s.follower.Status().Loading }
 
 // Linked reports whether the server is a master, or a replica whose link to its master is up.
-func (s *State) Linked() bool { return !s.active.Load() || s.follower.Status().Up }
+func (s *State) Linked() bool { return !s.Active() || s.follower.Status().Up }
 
 // Offset returns the server's replication offset: its own, or on a replica the offset in its master's stream.
 func (s *State) Offset() int64 {
-	if s.active.Load() {
+	if s.Active() {
 		return max(0, s.follower.Status().Offset)
 	}
 	return s.Replicas.Offset()
@@ -77,26 +97,40 @@ func (s *State) IsFollower(name, password string) bool {
 func (s *State) Follow(host string, port int) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.active.Load() && s.host == host && s.port == port {
+	if s.Active() && s.host == host && s.port == port {
 		return false
 	}
 	s.host, s.port = host, port
-	s.active.Store(true)
+	s.role.Store(asReplica)
 	s.changed(host + " " + strconv.Itoa(port))
 	s.follower.Follow(host, port)
 	return true
 }
 
-// End promotes the server to a master, which keeps its current data.
+// End promotes the server to a master, which keeps the data that it has received.
 func (s *State) End() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	offset := s.Offset()
-	if s.active.CompareAndSwap(true, false) {
-		s.Replicas.continueFrom(offset)
-		s.changed("")
-		s.follower.End()
+	if !s.role.CompareAndSwap(asReplica, asPromoted) {
+		return
 	}
+	s.Replicas.continueFrom(offset)
+	s.changed("")
+	s.promotions++
+	applied, promotion := s.follower.End(), s.promotions
+	if applied == nil {
+		s.role.Store(asMaster)
+		return
+	}
+	go func() { // ends with the follower
+		<-applied
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		if s.promotions == promotion {
+			s.role.CompareAndSwap(asPromoted, asMaster)
+		}
+	}()
 }
 
 const (
@@ -110,7 +144,7 @@ const (
 // while the link to the master is down.
 func (s *State) Refuses(flags command.Flags, readOnly, stale bool) string {
 	switch {
-	case !s.active.Load():
+	case !s.Active():
 		return ""
 	case readOnly && flags&command.Write != 0:
 		return errReadOnly
@@ -126,7 +160,7 @@ func (s *State) Refuses(flags command.Flags, readOnly, stale bool) string {
 func (s *State) master() (host string, port int, ok bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.host, s.port, s.active.Load()
+	return s.host, s.port, s.Active()
 }
 
 // A Relay holds this server's address, for a client whose connection another cluster node has forwarded here. Sentinel
@@ -149,7 +183,7 @@ func (s *State) shownMaster(relay *Relay) (host string, port int, now FollowerSt
 
 // Role returns the role that HELLO reports.
 func (s *State) Role(relay *Relay) string {
-	if relay != nil || s.active.Load() {
+	if relay != nil || s.Active() {
 		return "replica"
 	}
 	return "master"
@@ -196,7 +230,14 @@ func (s *State) info(relay *Relay, priority, readOnly string) []any {
 	if now.Up {
 		link, sinceIO = "up", 0
 	}
-	return []any{"role", "slave", "master_host", host, "master_port", port, "master_link_status", link, "master_last_io_seconds_ago", sinceIO,
-		"master_sync_in_progress", syncing, "slave_read_repl_offset", now.Offset, "slave_repl_offset", now.Offset, "slave_priority", priority,
-		"slave_read_only", strings.Count(readOnly, "yes"), "replica_announced", 1}
+	offset := max(now.Offset, 0) // Sentinel would read -1 as the highest offset, and promote an empty replica
+	lines := []any{"role", "slave", "master_host", host, "master_port", port, "master_link_status", link, "master_last_io_seconds_ago", sinceIO,
+		"master_sync_in_progress", syncing, "slave_read_repl_offset", offset, "slave_repl_offset", offset}
+	if downSeconds := -1; !now.Up { // Sentinel does not promote a replica that has been disconnected for long
+		if now.LostAt != nil {
+			downSeconds = int(time.Since(*now.LostAt).Seconds())
+		}
+		lines = append(lines, "master_link_down_since_seconds", downSeconds)
+	}
+	return append(lines, "slave_priority", priority, "slave_read_only", strings.Count(readOnly, "yes"), "replica_announced", 1)
 }

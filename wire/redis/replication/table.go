@@ -45,6 +45,9 @@ func role(c *command.Call) {
 	c.BulkString(host)
 	c.Int(int64(port))
 	c.BulkString(link)
+	if !now.Up {
+		now.Offset = -1
+	}
 	c.Int(now.Offset)
 }
 
@@ -76,7 +79,7 @@ func failover(c *command.Call) {
 		c.Error("ERR No failover in progress.")
 	case len(c.Args) > 1 && !c.Is(1, "to") && !c.Is(1, "timeout"):
 		c.Syntax()
-	case state(c).active.Load():
+	case state(c).Active():
 		c.Error("ERR FAILOVER is not valid when server is a replica.")
 	case len(state(c).Replicas.All()) > 0:
 		c.Error("ERR FAILOVER is not supported by this server: use CLIENT PAUSE WRITE, WAIT and REPLICAOF")
@@ -86,7 +89,7 @@ func failover(c *command.Call) {
 }
 
 func wait(c *command.Call) {
-	if state(c).active.Load() {
+	if state(c).Active() {
 		c.Error("ERR WAIT cannot be used with replica instances. Please also note that since Redis 4.0 if a replica is configured to be writable (which is not the default) writes to replicas are just local and are not propagated.")
 		return
 	}
