@@ -41,8 +41,8 @@ func (v *Value) isWellFormed() bool {
 	case d == nil && v.Kind == DecimalKind || d != nil && d.intWords()+d.fractionWords() > decimalWords:
 		return false
 	case v.isJSON:
-		_, err := jsondoc.Open(v.ownedBytes()[len(v.text):])
-		return err == nil && v.bits > 0
+		doc, err := jsondoc.Open(v.ownedBytes()[len(v.text):])
+		return err == nil && uint64(doc.Size()) == v.bits // JSON would take trailing bytes for a part of the document
 	}
 	return true
 }
