@@ -196,7 +196,9 @@ func (m *FS) Remove(name string) error {
 	}
 	defer m.lock.Unlock()
 	n := m.names[name]
-	switch {
+	switch err := m.parent(name); {
+	case err != nil:
+		return fail("remove", name, err)
 	case n == nil:
 		return fail("remove", name, fs.ErrNotExist)
 	case n.folder && len(m.list(name)) > 0:
