@@ -82,10 +82,28 @@ func (f *Found) addActive(system *tablespace.Space, no uint32, slot int) error {
 	if at < 0 {
 		at, f.Active = len(f.Active), append(f.Active, Logs{TrxID: id})
 	}
-	if l := parseLog(p.Data, slot); l.insert {
+	l := parseLog(p.Data, slot)
+	if l.insert {
 		f.Active[at].Insert = l
 	} else {
 		f.Active[at].Update = l
+	}
+	return l.checkPages(system)
+}
+
+// checkPages verifies that the way back from a log's last page leads to its first. Otherwise a rollback would undo the
+// changes of another transaction.
+func (l *Log) checkPages(system *tablespace.Space) error {
+	for no, left := l.last, system.Pages(); no != l.first; left-- {
+		if no == page.None || left == 0 {
+			return ErrCorrupt
+		}
+		p, err := system.Get(no)
+		if err != nil {
+			return err
+		}
+		no = page.Uint32(p.Data[pageNode:])
+		p.Release()
 	}
 	return nil
 }
