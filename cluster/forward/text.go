@@ -23,8 +23,10 @@ func parseText(s *session, in []byte) (r request, ok bool) {
 		// The local session refuses any other long line, but it would answer a get with this node's items.
 		return request{n: len(in), action: runLocalOrdered, tooLong: len(in) > lineMax}, long
 	}
-	if s.loop.cluster.env.OldDialect {
-		line = bytes.TrimLeft(line, " ")
+	if len(line) > 0 && line[0] == ' ' { // the new dialect allows this only before administrative commands
+		if trimmed := bytes.TrimLeft(line, " "); s.loop.cluster.env.OldDialect || string(ascii.Word(trimmed)) == "flush_all" {
+			line = trimmed
+		}
 	}
 	r.n = n
 	word := ascii.Word(line)
@@ -119,7 +121,7 @@ func (r *request) decode(rest []byte) {
 	_, flags := ascii.Key(rest)
 	for len(flags) > 0 {
 		var f []byte
-		if f, flags = ascii.Key(flags); len(f) != 1 || f[0] != 'b' {
+		if f, flags = ascii.Key(flags); len(f) == 0 || f[0] != 'b' {
 			continue
 		}
 		decoded := make([]byte, ascii.MaxKey)

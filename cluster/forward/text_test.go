@@ -43,8 +43,8 @@ func TestMultiGetKeepsKeyOrder(t *testing.T) {
 
 func TestMetaKeyInBase64IsRoutedDecoded(t *testing.T) {
 	r := newRig(t)
-	r.connect(r.nodes[1].memcache).expect("ms e2N9 1 b\r\nv\r\n", "HD\r\n")
-	r.connect(r.nodes[2].localMemcache).expect("get {c}\r\n", value("{c}", "v")+end)
+	r.connect(r.nodes[1].memcache).expect("ms e2N9 1 b\r\nv\r\nms e2N9 1 b1 MA\r\nw\r\n", "HD\r\nHD\r\n") // only a flag's first byte counts
+	r.connect(r.nodes[2].localMemcache).expect("get {c}\r\n", value("{c}", "vw")+end)
 }
 
 func TestOversizedValueIsRefusedAndSkipped(t *testing.T) {
@@ -55,8 +55,10 @@ func TestOversizedValueIsRefusedAndSkipped(t *testing.T) {
 func TestFlushAllReachesEveryNode(t *testing.T) {
 	r := newRig(t)
 	c := r.connect(r.nodes[1].memcache)
-	c.expect(set("{a}", "1")+set("{b}", "2")+set("{c}", "3"), stored+stored+stored)
-	c.expect("flush_all\r\nget {a} {b} {c}\r\n", "OK\r\n"+end)
+	for _, flush := range []string{"flush_all", " flush_all"} {
+		c.expect(set("{a}", "1")+set("{b}", "2")+set("{c}", "3"), stored+stored+stored)
+		c.expect(flush+"\r\nget {a} {b} {c}\r\n", "OK\r\n"+end)
+	}
 }
 
 // If a link breaks, a write is not retried, because it may have been executed. A read is retried.
