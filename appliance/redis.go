@@ -186,8 +186,8 @@ func (p *redisPart) newFollower() *migration.Follower {
 	}
 	f.Target = func() (e migration.Endpoint, err error) {
 		<-p.listening // replicaof in the configuration starts the follower before the listeners are bound
-		if p.node.member != nil && p.node.member.State().OneOwner {
-			return e, errOneOwner
+		if m := p.node.member; m != nil && (m.Self() != 0 || m.State().OneOwner) {
+			return e, errInCluster
 		}
 		e.User, e.Password = p.server.FollowerToken(), p.server.FollowerToken()
 		if c.Unix != nil {
@@ -206,9 +206,9 @@ func (p *redisPart) newFollower() *migration.Follower {
 	return f
 }
 
-// errOneOwner rejects replicaof in a cluster with one owner. Sentinel leaves such lines in its servers' configuration
-// files, and obeying such a line would empty the cluster.
-var errOneOwner = errors.New("this node is in a cluster with one owner; run REPLICAOF NO ONE, and remove replicaof from its redis.conf")
+// errInCluster rejects replicaof in a cluster. Sentinel leaves such lines in its servers' configuration files, and
+// obeying such a line would empty the cluster.
+var errInCluster = errors.New("this node is in a cluster; run REPLICAOF NO ONE, and remove replicaof from its redis.conf")
 
 // errNoWayIn means that the follower has no listener to connect to.
 var errNoWayIn = errors.New("to be a replica, this server must itself listen on a Unix socket, or on a port that asks for no client certificate")

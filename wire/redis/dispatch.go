@@ -160,6 +160,8 @@ func (s *session) refusalFor(row *command.Spec, args [][]byte) string {
 		return s.refusal
 	case s.halted != "":
 		return s.halted
+	case s.shown.follows.Load() && s.InCluster(): // the node was a replica when it joined
+		return command.ErrReplicaInCluster
 	case !s.authenticated && row.Flags&command.NoAuth == 0:
 		return errNoAuth
 	case s.tx != nil && row.Flags&command.NoMulti != 0:

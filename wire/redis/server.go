@@ -148,7 +148,7 @@ func New(env Env) (*Server, error) {
 			s.unblockDemoted()
 		}
 	})
-	s.replica.InOneOwnerCluster = s.hasOneOwner
+	s.replica.InCluster = s.isMember
 	if env.Cluster != nil {
 		s.replica.ClusterReplicas = env.Cluster.Replicas
 	}

@@ -6,10 +6,13 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
+// ErrReplicaInCluster refuses REPLICAOF and a master's commands. A cluster could apply only some of those commands.
+const ErrReplicaInCluster = "ERR REPLICAOF not allowed in a cluster: use panda import"
+
 // lostWrites lists the prefixes of errors that indicate a lost write: the original server ran the command, but this
 // server could not.
 var lostWrites = []string{
-	"OOM ", "EXECABORT ", ErrTooLong, ErrOldPeers, ErrSyntax, "ERR unknown command", "ERR unknown subcommand", "ERR wrong number of arguments",
+	"OOM ", "EXECABORT ", ErrTooLong, ErrOldPeers, ErrReplicaInCluster, ErrSyntax, "ERR unknown command", "ERR unknown subcommand", "ERR wrong number of arguments",
 	"ERR DB index is out of range", "ERR SELECT is not allowed", "ERR Bad data format", "ERR DUMP payload", "ERR Protocol error",
 	"ERR Invalid stream ID", "ERR unknown argument", // options that this server lacks
 }

@@ -33,8 +33,8 @@ type FollowerStatus struct {
 
 // State records whether this server is a replica, and of which master.
 type State struct {
-	// InOneOwnerCluster reports whether REPLICAOF must be refused. It may be nil.
-	InOneOwnerCluster func() bool
+	// InCluster reports whether REPLICAOF must be refused. It may be nil.
+	InCluster func() bool
 	// ClusterReplicas returns the addresses of the cluster nodes that are shown as replicas. It may be nil.
 	ClusterReplicas func() []string
 

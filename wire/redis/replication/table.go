@@ -64,8 +64,8 @@ func replicaOf(c *command.Call) {
 		c.Error("ERR Invalid master port")
 	case s.follower == nil:
 		c.Error("ERR this server cannot be a replica")
-	case s.InOneOwnerCluster != nil && s.InOneOwnerCluster():
-		c.Error("ERR REPLICAOF not allowed in a cluster with one owner: use panda import")
+	case s.InCluster != nil && s.InCluster():
+		c.Error(command.ErrReplicaInCluster)
 	case s.Follow(string(c.Args[1]), int(port)):
 		c.OK()
 	default:
