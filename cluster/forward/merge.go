@@ -61,11 +61,7 @@ func writeRedis(out *wire.Out, parts []*part) {
 	case mergeScan:
 		ok = first.writeScan(&w)
 	case mergeSkip:
-		reply := first.call.Reply
-		for range first.skip {
-			reply = reply[bytes.IndexByte(reply, '\n')+1:]
-		}
-		w.Buf = append(w.Buf, reply...)
+		first.writeExec(&w)
 	default:
 		w.Buf = append(w.Buf, first.call.Reply...)
 	}
@@ -73,6 +69,23 @@ func writeRedis(out *wire.Out, parts []*part) {
 		w.Buf = append(w.Buf[:len(out.Buf)], redisMalformed...)
 	}
 	out.Buf = w.Buf
+}
+
+// writeExec writes the reply to EXEC. The client has got QUEUED from its own node, so if the owner has refused a command,
+// EXEC gives the reason.
+func (p *part) writeExec(w *resp.Writer) {
+	reply, reason := p.call.Reply, []byte(nil)
+	for range p.skip {
+		n := bytes.IndexByte(reply, '\n') + 1
+		if reason == nil && n > 0 && reply[0] == '-' {
+			reason = reply[1:n]
+		}
+		reply = reply[n:]
+	}
+	if reason != nil && string(reply) == redisAbort {
+		w.Buf, reply = append(w.Buf, "-EXECABORT Transaction discarded because of: "...), reason
+	}
+	w.Buf = append(w.Buf, reply...)
 }
 
 // elements returns the elements of a part's reply. ok is false unless the reply is one complete aggregate.

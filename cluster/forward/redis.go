@@ -1,7 +1,6 @@
 package forward
 
 import (
-	"bytes"
 	"fmt"
 	"slices"
 	"strings"
@@ -318,9 +317,6 @@ func (s *redisSession) dispatch(args [][]byte, out *wire.Out) {
 			out.Buf = append(out.Buf, redisOK...)
 		}
 		return
-	case "info":
-		s.info(args, out)
-		return
 	}
 	if strings.HasPrefix(row.Name, "cluster") && !readsSlot(row) && (row.Run == nil || s.localSession.May(args)) { // otherwise the local session refuses it
 		if !s.refuseInMulti(out) {
@@ -357,25 +353,14 @@ func (s *redisSession) abortExec(text string, out *wire.Out) {
 	out.Buf = append(out.Buf, text...)
 }
 
-// info runs INFO in the local session and sets cluster_enabled for clients of Redis Cluster.
-func (s *redisSession) info(args [][]byte, out *wire.Out) {
-	from := len(out.Buf)
-	s.silent = false // the local session drops its own replies
-	s.queueLocal(args)
-	if s.feedLocal(out); !s.proxy {
-		copy(out.Buf[from:], bytes.Replace(out.Buf[from:], []byte("cluster_enabled:0"), []byte("cluster_enabled:1"), 1))
-	}
-}
-
 // redirect returns MOVED or another error if this node does not serve a request's keys. It returns "" if this node
 // serves them, or if the request has no keys.
 func (s *redisSession) redirect(row *command.Spec, args [][]byte) string {
 	table := s.cluster.env.Router.Load()
-	if table == nil {
+	if table == nil || !row.ArityOK(len(args)) {
 		return ""
 	}
-	var ok bool
-	if s.keys, ok = row.AppendKeys(s.keys[:0], args); !ok || len(s.keys) == 0 {
+	if s.keys, _ = row.AppendKeys(s.keys[:0], args); len(s.keys) == 0 {
 		return ""
 	}
 	slot := route.Slot(args[s.keys[0].Arg])

@@ -235,3 +235,28 @@ func TestOwnRequestsUseRenamedCommands(t *testing.T) {
 	check(t, r.nodes[3].cluster.PutBack(0, uint8(command.FromHead), []byte("{a}"), [][]byte{[]byte("x")}))
 	c.expect(lines("LLEN {a}"), lines(":1"))
 }
+
+// PFMERGE is valid without sources, although the key specification of its sources then does not match.
+func TestRedisRequestIsRoutedByTheKeysThatItHas(t *testing.T) {
+	r := newRig(t)
+	c := r.connect(r.nodes[1].proxy)
+	c.expect(lines("PFMERGE {c}1", "MULTI", "PFMERGE {c}2", "EXEC"), lines("+OK", "+OK", "+QUEUED", "*1", "+OK"))
+	r.connect(r.nodes[2].localRedis).expect(lines("EXISTS {c}1 {c}2"), lines(":2"))
+	c.expect(lines("MULTI", "GET {c}", "ZINTERCARD 2 {c}", "EXEC"), lines("+OK", "+QUEUED", "+QUEUED", "*2", "$-1", "-ERR syntax error"))
+	r.connect(r.nodes[1].redirect).expect(lines("PFMERGE {c}", "GET"), lines("-MOVED 7365 two:6379", "-ERR wrong number of arguments for 'get' command"))
+}
+
+func TestRedisClientKillSparesOtherNodes(t *testing.T) {
+	r := newRig(t)
+	c := r.connect(r.nodes[1].proxy)
+	c.expect(lines("INCR {c}"), lines(":1"))
+	r.connect(r.nodes[2].proxy).expect(lines("CLIENT KILL TYPE normal"), lines(":0"))
+	c.expect(lines("INCR {c}"), lines(":2"))
+}
+
+func TestRedisTransactionSaysWhyTheOwnerRefusedIt(t *testing.T) {
+	r := newRig(t)
+	r.connect(r.nodes[2].localRedis).expect(lines("CONFIG SET min-replicas-to-write 1"), redisOK)
+	r.connect(r.nodes[1].proxy).expect(lines("MULTI", "GET {c}", "INCR {c}", "EXEC"),
+		lines("+OK", "+QUEUED", "+QUEUED", "-EXECABORT Transaction discarded because of: NOREPLICAS Not enough good replicas to write."))
+}

@@ -85,8 +85,7 @@ func (s *redisSession) tryRelay(row *command.Spec, args [][]byte, out *wire.Out)
 		s.relayAll(table, row, mergeList, args, out)
 		return true
 	}
-	var ok bool
-	if s.keys, ok = row.AppendKeys(s.keys[:0], args); !ok || len(s.keys) == 0 {
+	if s.keys, _ = row.AppendKeys(s.keys[:0], args); len(s.keys) == 0 {
 		return false
 	}
 	slot := route.Slot(args[s.keys[0].Arg])
@@ -249,21 +248,20 @@ func (s *redisSession) relayQueued(table *route.Table, row *command.Spec, args [
 		s.replyInOrder(out, "-ERR '"+row.Name+"' is not allowed inside a transaction in a cluster: it would reach only the keys of one node\r\n")
 		return true
 	}
-	var ok bool
-	if s.keys, ok = row.AppendKeys(s.keys[:0], args); ok {
-		for _, k := range s.keys {
-			slot := route.Slot(args[k.Arg])
-			if r.node != 0 && slot != r.slot {
-				s.multiFailed = true
-				s.replyInOrder(out, redisCross)
-				return true
-			}
-			r.node, r.slot = table.Owner(slot), slot
+	var wellFormed bool
+	s.keys, wellFormed = row.AppendKeys(s.keys[:0], args)
+	for _, k := range s.keys {
+		slot := route.Slot(args[k.Arg])
+		if r.node != 0 && slot != r.slot {
+			s.multiFailed = true
+			s.replyInOrder(out, redisCross)
+			return true
 		}
+		r.node, r.slot = table.Owner(slot), slot
 	}
 	r.scripts = s.appendScript(r.scripts, row, args)
 	s.localSession.NoteRelayed(row, args) // only EXEC decides where the transaction runs
-	r.local = r.local || len(s.keys) == 0 && !isPortable(row)
+	r.local = r.local || wellFormed && len(s.keys) == 0 && !isPortable(row)
 	r.queue, r.queued = s.appendForwarded(r.queue, row, args), r.queued+1
 	return false
 }

@@ -43,11 +43,14 @@ type script struct {
 	flushes int64 // of the cache, when the script was found
 }
 
-// appendScript appends the script that an EVALSHA needs, if this node has it. It caches the script of an EVAL.
+// appendScript appends the script that an EVALSHA needs, if this node has it. It caches the script of an EVAL, or
+// of a SCRIPT LOAD in a transaction.
 func (s *redisSession) appendScript(list []script, row *command.Spec, args [][]byte) []script {
 	switch row.Name {
 	case "eval", "eval_ro":
 		s.localSession.CacheScript(args[1])
+	case "script|load":
+		s.localSession.CacheScript(args[2])
 	case "evalsha", "evalsha_ro":
 		if text, flushes, ok := s.localSession.FindScript(args[1]); ok {
 			found := script{text: text, flushes: flushes}

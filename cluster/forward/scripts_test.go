@@ -50,3 +50,11 @@ func TestScriptOnOneLinkDoesNotCountForAnother(t *testing.T) {
 	owner.expect(lines("SCRIPT FLUSH"), redisOK)
 	watched()
 }
+
+func TestScriptLoadedInATransactionReachesOtherNodes(t *testing.T) {
+	const sha = "e0e1f9fabfc9d4800c877a703b823ac0578ff8db"
+	r := newRig(t)
+	c := r.connect(r.nodes[1].proxy)
+	c.expect(lines("MULTI", `SCRIPT LOAD "return 1"`, "EXISTS {c}", "EXEC"), lines("+OK", "+QUEUED", "+QUEUED", "*2", "$40", sha, ":0"))
+	c.expect(lines("EVALSHA "+sha+" 1 {a}", "EVALSHA "+sha+" 1 {b}"), lines(":1", ":1"))
+}

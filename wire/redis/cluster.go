@@ -44,10 +44,25 @@ type Cluster interface {
 const (
 	errScriptForeignKey = "ERR Script attempted to access a non local key in a cluster node"
 	errSelectInCluster  = "ERR SELECT is not allowed in cluster mode"
+	errOtherDatabase    = "ERR the node has joined a cluster, which has only database 0: SELECT 0"
 )
 
 // isMember reports whether the node belongs to a cluster of any kind.
 func (srv *Server) isMember() bool { return srv.env.Cluster != nil && srv.env.Cluster.Member() }
+
+// speaksCluster reports whether the node's clients use the protocol of Redis Cluster.
+func (w *worker) speaksCluster() bool {
+	_, redirects := w.ownSlots()
+	return redirects
+}
+
+// mode returns the server's mode, as HELLO and INFO name it.
+func (w *worker) mode() string {
+	if w.speaksCluster() {
+		return "cluster"
+	}
+	return "standalone"
+}
 
 // InCluster reports whether the node belongs to a cluster that routes requests by key. Such a cluster has only database
 // 0.

@@ -188,7 +188,7 @@ func hello(c *command.Call) {
 	c.Int(map[bool]int64{false: 2, true: 3}[s.resp3])
 	c.BulkString("id")
 	c.Int(s.id)
-	for _, pair := range [][2]string{{"mode", "standalone"}, {"role", s.worker.server.replica.Role(s.relay)}} {
+	for _, pair := range [][2]string{{"mode", s.worker.mode()}, {"role", s.worker.server.replica.Role(s.relay)}} {
 		c.BulkString(pair[0])
 		c.BulkString(pair[1])
 	}

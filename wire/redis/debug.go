@@ -237,7 +237,7 @@ func debugPopulate(c *command.Call) {
 			if size > 0 {
 				value = append(value, make([]byte, max(0, size-int64(len(value))))...)[:size]
 			}
-			if c.Space.Exists(name) {
+			if c.Space.Exists(name) || c.InCluster() && !of(c).OwnsKey(nil, name) {
 				continue
 			}
 			if err := c.Space.SetString(name, value, 0); err != nil {

@@ -86,7 +86,7 @@ var infoSections = []infoSection{
 	{"Server", true, infoServer}, {"Clients", true, infoClients}, {"Memory", true, infoMemory}, {"Persistence", true, infoPersistence},
 	{"Stats", true, infoStats}, {"Replication", true, infoReplication}, {"CPU", true, infoCPU}, {"Modules", true, func(*worker, *infoWriter) {}},
 	{"Commandstats", false, infoCommands}, {"Errorstats", true, infoErrors}, {"Latencystats", false, infoLatency},
-	{"Cluster", true, func(_ *worker, i *infoWriter) { i.line("cluster_enabled", 0) }}, {"Keyspace", true, infoKeyspace},
+	{"Cluster", true, infoCluster}, {"Keyspace", true, infoKeyspace},
 }
 
 func info(c *command.Call) {
@@ -125,7 +125,7 @@ func infoServer(w *worker, i *infoWriter) {
 	up, nowMS := (w.SeenMS-srv.env.StartedAtMS)/1000, srv.env.UnixMS(w.SeenMS)
 	executable, _ := executablePath()
 	i.lines("redis_version", srv.conf.RedisVersion(), "redis_git_sha1", "00000000", "redis_git_dirty", 0, "redis_build_id", "panda-"+srv.env.Version,
-		"redis_mode", "standalone", "os", runtime.GOOS+" "+runtime.GOARCH, "arch_bits", 64, "monotonic_clock", "POSIX clock_gettime",
+		"redis_mode", w.mode(), "os", runtime.GOOS+" "+runtime.GOARCH, "arch_bits", 64, "monotonic_clock", "POSIX clock_gettime",
 		"multiplexing_api", "epoll", "atomicvar_api", "go", "gcc_version", "0.0.0", "process_id", srv.env.PID, "process_supervised", "no",
 		"run_id", srv.runID, "tcp_port", srv.conf.Shown("port"), "server_time_usec", nowMS*1000, "uptime_in_seconds", up, "uptime_in_days", up/86400,
 		"hz", srv.conf.Text("hz"), "configured_hz", srv.conf.Text("hz"), "lru_clock", nowMS/1000&(1<<24-1), "executable", executable,
@@ -133,6 +133,10 @@ func infoServer(w *worker, i *infoWriter) {
 	if zone := srv.conf.Text("availability-zone"); zone != "" {
 		i.line("availability_zone", strings.Join(strings.Fields(zone), " "))
 	}
+}
+
+func infoCluster(w *worker, i *infoWriter) {
+	i.line("cluster_enabled", map[bool]int{true: 1}[w.speaksCluster()])
 }
 
 func infoClients(w *worker, i *infoWriter) {

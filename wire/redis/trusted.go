@@ -10,11 +10,13 @@ import (
 )
 
 // OpenTrusted is like Open for a session on which another node runs its clients' requests. No other session may have
-// the same peer.FD.
+// the same peer.FD. If it is negative, many clients share the session, so CLIENT LIST and CLIENT KILL do not see it.
 func (s *Server) OpenTrusted(loop int, peer wire.Peer, resp3 bool) wire.Session {
 	c := s.Open(loop, peer).(*session)
 	c.user, c.authenticated, c.denied, c.resp3 = acl.New(s.table).Default(), true, false, resp3
-	c.trusted = true
+	if c.trusted = true; peer.FD < 0 {
+		s.clients.remove(c)
+	}
 	c.limits()
 	return c
 }
@@ -38,7 +40,13 @@ func (s *session) May(args [][]byte) bool {
 	if row == nil || row.Run == nil || !row.ArityOK(len(args)) {
 		return false
 	}
+	if s.worker.current != nil && !whileBusy(row) { // feedBusy refuses the request; no reply of another node could arrive
+		return false
+	}
 	s.refusal = s.refusalFor(row, args)
+	if s.refusal == "" && s.db != 0 && (row.Flags&(command.Write|command.ReadOnly) != 0 || row.Scripts) && s.InCluster() {
+		s.refusal = errOtherDatabase
+	}
 	return s.refusal == ""
 }
 

@@ -21,8 +21,8 @@ var keysOf = map[string]func(*Spec, []KeyRef, [][]byte) ([]KeyRef, bool){
 	"xreadgroup":        keysOfReadGroup,
 }
 
-// AppendKeys appends the keys of a request. ok is false if the arguments are malformed; the handler will then reject
-// them.
+// AppendKeys appends the keys of a request. ok is false if a key specification does not match the arguments. The
+// request may be valid even so, as PFMERGE without sources is, and then uses the keys that were found.
 func (r *Spec) AppendKeys(dst []KeyRef, args [][]byte) (keys []KeyRef, ok bool) {
 	if r.single {
 		return append(dst, r.only), len(args) > 1
