@@ -105,7 +105,10 @@ func (f *foreignKeyMap) relatedTable(e *Engine, path string) (*tableState, error
 }
 
 // relatedTable returns the state of a table that a foreign key names.
-func (e *Engine) relatedTable(path string) (*tableState, error) {
+func (e *Engine) relatedTable(path string) (*tableState, error) { return e.loadState(path, path) }
+
+// loadState returns the state of a table or partition, or nil if there is none. `defined` is the path of its .frm file.
+func (e *Engine) loadState(path, defined string) (*tableState, error) {
 	e.mu.Lock()
 	ts := e.states[path]
 	e.mu.Unlock()
@@ -118,9 +121,12 @@ func (e *Engine) relatedTable(path string) (*tableState, error) {
 	if entry == nil {
 		return nil, nil
 	}
-	t, err := frm.ReadTable(e.disk, path)
+	t, err := frm.ReadTable(e.disk, defined)
 	if err != nil {
 		return nil, err
+	}
+	if path != defined {
+		t.Path, t.Engine, t.Partitions = path, "InnoDB", nil
 	}
 	opened, err := e.Open(t)
 	if err != nil {

@@ -4,8 +4,12 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"path"
 	"slices"
+	"strings"
 
+	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/collation"
 	"github.com/pandabeardb/panda/disk/innodb/mvcc"
 	"github.com/pandabeardb/panda/disk/innodb/page"
 	"github.com/pandabeardb/panda/disk/innodb/undo"
@@ -58,10 +62,25 @@ func (e *Engine) rollBackRecovered() error {
 	return nil
 }
 
+// recoveredState is like stateByID, but also opens a partition. That is safe only during recovery, because DDL changes
+// the .frm file and the partitions one after the other. The partitions of an ALTER TABLE copy are about to be dropped.
+func (e *Engine) recoveredState(id uint64) (*tableState, error) {
+	at := e.pathOfID(id)
+	table, _, isPartition := strings.Cut(at, "#P#")
+	switch {
+	case !isPartition:
+		return e.stateByID(id)
+	case disk.IsAlterCopy(collation.TableName(path.Base(table))):
+		return nil, nil
+	}
+	ts, err := e.loadState(at, table)
+	return ts.withID(id), err
+}
+
 func (r *rollback) run() error {
 	for !r.done {
 		if r.wanted != 0 {
-			ts, err := r.engine.stateByID(r.wanted)
+			ts, err := r.engine.recoveredState(r.wanted)
 			if err != nil && !errors.Is(err, fs.ErrNotExist) { // like MySQL, the rollback skips a table whose file is gone
 				return err
 			}
