@@ -474,3 +474,17 @@ func TestAbsentDatabaseIsNotGivenUp(t *testing.T) {
 		t.Errorf("the table has %s rows", got)
 	}
 }
+
+func TestRestoreLeavesPreparedBranchToTheLog(t *testing.T) {
+	t.Parallel()
+	s := startLogging(t, "--binlog-format=ROW")
+	s.Must("CREATE DATABASE d; USE d; CREATE TABLE t (n INT PRIMARY KEY); XA START 'x'; INSERT t VALUES (1); XA END 'x'; XA PREPARE 'x'")
+	s.backUp()
+	s.Must("XA COMMIT 'x'")
+	for want, args := range [][]string{nil, {"--until", "end"}} {
+		panda(t, 0, s.restoring(args...)...)
+		if have := s.restored("SELECT COUNT(*) FROM d.t LOCK IN SHARE MODE")[0]; have != strconv.Itoa(want) {
+			t.Errorf("%v: %s rows", args, have)
+		}
+	}
+}

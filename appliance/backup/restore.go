@@ -234,7 +234,7 @@ func (r *restorer) restoreTables(b *Backup, s *ShardTables) error {
 	if err != nil {
 		return fmt.Errorf("recovering the tables: %w", err)
 	}
-	d, err := datadir.Open(dir, datadir.Options{Write: true})
+	d, err := datadir.Open(dir, datadir.Options{Write: true, RollBackPrepared: true}) // the binary log has those that were committed later
 	if err != nil {
 		return fmt.Errorf("recovering the tables: %w", err)
 	}

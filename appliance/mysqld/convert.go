@@ -103,6 +103,9 @@ func Convert(path string, to personality.Personality, apply bool, out io.Writer)
 	case from.IsRecorded():
 		return fmt.Errorf("a directory for MySQL %s cannot be converted; move the data to a new directory with a dump", from)
 	}
+	if err := dir.CheckNonePrepared(); err != nil { // their events have the format of the old binary log
+		return err
+	}
 	fmt.Fprint(out, generalChanges)
 	printList(out, "These defaults change, unless an option sets them", changedDefaults(dir.Personality(), to))
 	if err := errors.Join(listSchemasWithoutCollation(dir, out), listAffectedObjects(dir, out), listTrial(dir, to, out)); err != nil {

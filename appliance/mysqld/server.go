@@ -96,6 +96,11 @@ func open(c *Config, others *virtual.Schema, log *slog.Logger, stop func()) (m *
 	if err := m.openBinaryLog(c, log); err != nil {
 		return m, err
 	}
+	if count, err := e.RecoverXA(); err != nil {
+		return m, err
+	} else if count > 0 {
+		log.Warn("[mysql] prepared XA transactions keep their rows locked until XA COMMIT or XA ROLLBACK; XA RECOVER lists them", "count", count)
+	}
 	if m.dir.Inventory().IsActive() {
 		e.NoteNextUnloggedChange()
 	}
@@ -249,6 +254,7 @@ func (m *Server) Close() (err error) {
 		m.stopReserve()
 	}
 	if m.server != nil {
+		m.engine.BeginShutdown()
 		m.ports.close(m.engine.Interrupt)
 	}
 	if m.slave != nil {

@@ -225,7 +225,10 @@ func (s *Service) Drain(ctx context.Context) {
 	if proxy := s.currentProxy(); proxy != nil {
 		proxy.InterruptDumps()
 	} else {
-		s.eachServer(func(_ int, m *Server) { m.engine.InterruptDumps() })
+		s.eachServer(func(_ int, m *Server) {
+			m.engine.BeginShutdown()
+			m.engine.InterruptDumps()
+		})
 	}
 	var draining sync.WaitGroup
 	for _, p := range s.allPorts() {

@@ -44,7 +44,7 @@ var Support = variables.Support.Join(newerOptions).Join(support.Lists{
 		{Note: "the server does not wait for a port that is in use", Names: `port_open_timeout=OFF`},
 		{Note: "set the individual options that these imply", Names: `safe_mode=OFF skip_new=OFF`},
 		{Note: "DATA DIRECTORY and INDEX DIRECTORY are ignored", Names: `symbolic_links=OFF`},
-		{Note: "prepared XA transactions are rolled back at startup", Names: `tc_heuristic_recover=ROLLBACK`},
+		{Note: "commit prepared XA transactions with XA COMMIT", Names: `tc_heuristic_recover=ROLLBACK`},
 		{Note: "panda initializes a new data directory automatically", Names: `bootstrap`, Refused: true},
 		{Note: "the process cannot change its root directory; use systemd's RootDirectory= instead", Names: `chroot`, Refused: true},
 	},

@@ -50,7 +50,9 @@ func (n *Node) checkOffer(ctx context.Context) (former *topology.MySQL, err erro
 		if _, err := n.restoredLayout(); err != nil {
 			return nil, err
 		}
-		return nil, n.server.InspectOwn(func(dir *datadir.Dir, _ bool) error { return errors.Join(checkTables(dir), n.checkRoom()) })
+		return nil, n.server.InspectOwn(func(dir *datadir.Dir, _ bool) error {
+			return errors.Join(checkTables(dir), dir.CheckNonePrepared(), n.checkRoom())
+		})
 	}
 	folders := (&disk{path: n.config.ReplicaDir}).folders()
 	if c.Known != nil && slices.ContainsFunc(c.Known.Shards, func(s topology.Shard) bool { return folders[s.Group]+folders[s.Former] != "" }) {

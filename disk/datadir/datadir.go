@@ -64,6 +64,7 @@ type Dir struct {
 	recovered []string   // what recovery has done, for Audit
 
 	purgeLog atomic.Pointer[func(error)] // see LogPurgeFailures
+	prepared []disk.RecoveredTransaction // until TakePrepared
 
 	locks   []*os.File
 	innodb  func() (any, error) // see innodbOf
@@ -104,6 +105,8 @@ type Options struct {
 	// ForceMyISAMRepair lets the repair after a crash drop unreadable rows. A replica always drops them, because its
 	// log restores them.
 	ForceMyISAMRepair bool
+	// RollBackPrepared rolls back the prepared XA transactions.
+	RollBackPrepared bool
 	// LogFiles and LogFileBytes size a new redo log; 0: MySQL's default.
 	LogFiles     int
 	LogFileBytes int64
@@ -216,7 +219,7 @@ func open(folder dio.FS, path string, o Options) (*Dir, error) {
 	files.Resume()
 	d.innodb = sync.OnceValues(func() (any, error) {
 		e, err := innodb.Open(innodbFolder, d.pool, innodb.Options{Damaged: o.Damaged, Write: o.Write, SyncKeepsName: d.syncKeepsName, Replicated: o.Replica, Budget: shared,
-			Personality: d.personality, LogSize: d.logSize(), Failed: o.Failed, PurgeFailed: d.purgeFailed, NoPageCleaner: path == "", ChangesBytes: memlimit.Available() / uncommittedMemoryDivisor})
+			RollBackPrepared: o.RollBackPrepared, Personality: d.personality, LogSize: d.logSize(), Failed: o.Failed, PurgeFailed: d.purgeFailed, NoPageCleaner: path == "", ChangesBytes: memlimit.Available() / uncommittedMemoryDivisor})
 		if err == nil && o.Write {
 			err = errors.Join(recoverDDL(d, e), settleAll(d, e))
 		}
@@ -227,7 +230,7 @@ func open(folder dio.FS, path string, o Options) (*Dir, error) {
 	d.archive, d.csv = archive.New(folder, o.Write, d.boot()), csv.New(folder, o.Write, d.boot(), o.Damaged)
 	if o.Write { // crash recovery finishes before any table is opened
 		_, err = innodbOf(d)
-		for _, step := range []func() error{d.recoverPartitionDDL, d.recoverExchange, d.removeLeftovers, d.recoverRenames, d.markPersonality} {
+		for _, step := range []func() error{d.recoverPartitionDDL, d.recoverExchange, d.removeLeftovers, d.recoverRenames, d.markPersonality, d.resumePrepared} {
 			if err == nil { // removeLeftovers would drop the copy that a failed step still needs
 				err = step()
 			}
@@ -311,6 +314,9 @@ func (d *Dir) Unclean() error {
 // Close releases the directory. Its tables must be closed first.
 func (d *Dir) Close() error {
 	defer d.unlock()
+	for _, t := range d.TakePrepared() {
+		t.LeavePrepared()
+	}
 	err := errors.Join(d.myisam.Close(), d.syncDrops())
 	if e, failed := innodbOf(d); failed == nil {
 		err = errors.Join(err, e.Close())

@@ -83,6 +83,8 @@
 //   - An old read view has filled the memory for old versions. Commits then append to a shared undo log.
 //   - A commit replaces a record whose undo record is still needed by a read view.
 //
+// XA PREPARE marks a transaction's undo logs, or saves its rows in one (xa.go). Recovery resumes it (xarecover.go).
+//
 // While a table has logged changes that a read view must not see, a scan checks each record's transaction
 // ID and rebuilds older versions (scanundo.go, storedversion.go). A spilled record locks its row implicitly.
 // The purge removes undo logs and delete-marked records once the commits that left them are visible to all read views

@@ -78,6 +78,8 @@ type Options struct {
 	// Replicated says that the engine will get a disk.ReplicatedLog. A transaction's changes then stay in memory until
 	// its commit.
 	Replicated bool
+	// RollBackPrepared makes recovery roll back prepared XA transactions too.
+	RollBackPrepared bool
 	// Budget is shared by all engines that use the same buffer pool. It is nil if there is only one engine.
 	Budget *Budget
 	// SyncKeepsName says that syncing a new file makes its name durable too, so that its folder need not be synced.
@@ -148,6 +150,9 @@ func open(folder dio.FS, pool *buffer.Pool, o Options, writes *tablespace.LastWr
 			if s.keepsChangesInMemory.Store(o.Replicated); o.Budget != nil {
 				o.Budget.join(s)
 			}
+			if !o.RollBackPrepared {
+				s.setPreparedAside()
+			}
 			err = markInUse(folder)
 		}
 	}
@@ -161,6 +166,9 @@ func open(folder dio.FS, pool *buffer.Pool, o Options, writes *tablespace.LastWr
 	}
 	if err == nil && o.Write {
 		err = e.recoverBuilds()
+	}
+	if err == nil && o.Replicated && e.CountPrepared() > 0 {
+		err = errPreparedReplica
 	}
 	if err != nil && o.Damaged != nil {
 		o.Damaged(err) // .ibd files can be read without the dictionary

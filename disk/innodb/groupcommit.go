@@ -35,7 +35,7 @@ type commitRequest struct {
 
 // changesPages reports whether a request needs a mini-transaction.
 func (c *commitRequest) changesPages() bool {
-	return len(c.rows) > 0 || c.t.ID != 0 || c.source != nil || c.record != nil && c.record.Atomic()
+	return len(c.rows) > 0 || c.t.ID != 0 || c.t.xa != nil || c.source != nil || c.record != nil && c.record.Atomic()
 }
 
 func (c *commitRequest) needsSync() bool { return c.syncs }
@@ -46,7 +46,7 @@ const batchPagesMax = 512
 var errBatchTooLarge = errors.New("too many pages for one mini-transaction")
 
 // commit commits a transaction. If the transaction has spilled or changes too many pages, it first writes all its
-// changes with undo records, so that the commit itself is short.
+// changes with undo records, so that the commit itself is short. After an error it is rolled back, unless it is prepared.
 func (t *Transaction) commit(record disk.CommitRecord, source *disk.SourcePosition) (err error) {
 	if t.reads.Wait(); t.ID == 0 {
 		err = t.store.groupCommit(t.newRequest(record, source))
@@ -57,8 +57,13 @@ func (t *Transaction) commit(record disk.CommitRecord, source *disk.SourcePositi
 		}
 	}
 	if t.request = (commitRequest{}); err != nil {
-		t.Rollback() // if the rollback fails, all later changes report the error
+		if t.xa == nil {
+			t.Rollback() // if the rollback fails, all later changes report the error
+		}
 		return err
+	}
+	if t.xa != nil {
+		t.endPrepared()
 	}
 	t.referenced, t.load, t.spilledTo = t.referenced || t.load != nil, nil, nil // an idle session keeps its transaction
 	return nil
@@ -351,6 +356,11 @@ func (m *mtr) applyRequest(c *commitRequest) error {
 			return err
 		}
 	}
+	if c.t.xa != nil {
+		if err := m.undo.Free(c.t.xa.saved.Insert); err != nil {
+			return err
+		}
+	}
 	if c.source == nil {
 		return nil
 	}
@@ -407,7 +417,9 @@ func (s *store) finishBatch(batch []*commitRequest) {
 					c.t.PinRow(row)
 				}
 			}
-			c.t.End(errEnded)
+			if c.err == nil || c.t.xa == nil {
+				c.t.End(errEnded)
+			}
 		}
 		c.done = true
 	}

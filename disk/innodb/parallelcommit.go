@@ -77,7 +77,7 @@ var (
 
 // commitInParallel passes a request through the first stage, and sets its error. It returns false if a leader must do that.
 func (s *store) commitInParallel(c *commitRequest) (done bool) {
-	if len(c.rows) == 0 || c.record != nil || c.source != nil || c.t.ID != 0 || c.t.load != nil || s.replicatedLog != nil ||
+	if len(c.rows) == 0 || c.record != nil || c.source != nil || c.t.ID != 0 || c.t.load != nil || c.t.xa != nil || s.replicatedLog != nil ||
 		!c.attempt.Defers() || s.awaitCleaner() != nil {
 		return false
 	}

@@ -33,13 +33,17 @@ type rollback struct {
 // complete a rollback that fails.
 func (t *Transaction) undoSpilled(to int) error {
 	r := rollback{engine: t.engine, trx: t, logs: &t.logs, tables: t.spilledTo, to: to, ends: t.Ended != nil}
-	err := r.run()
+	return t.store.failRollback(r.run())
+}
+
+// failRollback stops all further changes, unless the error is nil.
+func (s *store) failRollback(err error) error {
 	if err != nil {
-		t.store.writing.Lock()
-		defer t.store.writing.Unlock()
-		if t.store.fatalError() == nil {
-			t.store.fail(errors.Join(errRollbackFailed, err))
-			t.store.reportFailure()
+		s.writing.Lock()
+		defer s.writing.Unlock()
+		if s.fatalError() == nil {
+			s.fail(errors.Join(errRollbackFailed, err))
+			s.reportFailure()
 		}
 	}
 	return err
@@ -51,7 +55,12 @@ var errRollbackFailed = errors.New("a transaction could not be rolled back: rest
 func (e *Engine) rollBackRecovered() error {
 	for i := range e.store.recovered {
 		r := rollback{engine: e, logs: &e.store.recovered[i], tables: map[uint64]*tableState{}, ends: true}
-		if err := r.run(); err != nil {
+		wasPrepared := r.logs.Prepared
+		err := r.run()
+		if err == nil && wasPrepared {
+			err = e.store.log.Sync()
+		}
+		if err != nil {
 			return fmt.Errorf("rolling back an unfinished transaction: %w", err)
 		}
 	}
@@ -102,7 +111,11 @@ type rowName struct {
 func (r *rollback) slice(m *mtr) (publish func(), err error) {
 	logs, left, done, wanted := *r.logs, -1, false, uint64(0)
 	var relock []rowName
-	m.rollsBack = logs.TrxID
+	if m.rollsBack = logs.TrxID; logs.Prepared {
+		if err := m.undo.Unprepare(&logs); err != nil {
+			return nil, err
+		}
+	}
 	for record := &m.undoRecord; ; {
 		log, p, at, err := m.newestUndo(&logs)
 		if err != nil {
@@ -113,7 +126,7 @@ func (r *rollback) slice(m *mtr) (publish func(), err error) {
 			break
 		}
 		l, known := r.tables[record.TableID]
-		if !known {
+		if !known && !isPiece(record.TableID) {
 			wanted = record.TableID
 			break
 		}

@@ -47,9 +47,11 @@ type store struct {
 
 	rollbackSegment      uint32 // the rollback segment's page number
 	history              undoHistory
-	recovered            []undo.Logs // transactions that Open has yet to roll back
-	keepsChangesInMemory atomic.Bool // see spillIfLarge
-	budget               *Budget     // nil: the engine does not share the buffer pool
+	recovered            []undo.Logs  // transactions that Open has yet to roll back
+	recoveredPrepared    []undo.Logs  // until ResumePrepared
+	preparedCount        atomic.Int32 // XA transactions
+	keepsChangesInMemory atomic.Bool  // see spillIfLarge
+	budget               *Budget      // nil: the engine does not share the buffer pool
 
 	undoLogs   atomic.Int64 // len(history.logs), for Stats
 	_          mvcc.Padding

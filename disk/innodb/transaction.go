@@ -44,6 +44,8 @@ type transactionState struct {
 
 	logs      undo.Logs              // set if the transaction has spilled
 	spilledTo map[uint64]*tableState // by table ID
+
+	xa *xaState // nil unless the transaction is prepared
 }
 
 var errEnded = fmt.Errorf("the transaction has ended")
@@ -425,6 +427,9 @@ func (t *Transaction) Undo(to disk.Savepoint) error {
 
 // Rollback discards the changes. It must also be called for a transaction that an error has ended.
 func (t *Transaction) Rollback() error {
+	if t.xa != nil {
+		return t.rollBackPrepared()
+	}
 	switch t.discardLoad(); {
 	case t.Ended != nil:
 	case t.store == nil:

@@ -42,6 +42,7 @@ type Client struct {
 	follower        bool   // the session applies a cluster's log
 	internal        bool   // the session belongs to the server itself
 	runsEvent       bool
+	recoversXA      bool // the session only holds a branch that was prepared before the start
 
 	// HasLeft reports whether the client has closed its connection. It may be nil, and any goroutine may call it.
 	HasLeft func() bool

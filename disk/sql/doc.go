@@ -41,7 +41,7 @@
 // # Where things are
 //
 //   - The types that execute a family of statements, such as schemaChange for DDL: families.go.
-//   - COMMIT, ROLLBACK and savepoints: transaction.go. XA: xa.go.
+//   - COMMIT, ROLLBACK and savepoints: transaction.go. XA: xa.go, and xarecover.go for a restart.
 //   - Metadata locks: locks.go. The row locks of reads: readlocks.go. Table locks of MyISAM and MEMORY: datalocks.go.
 //     The global read lock: flush.go.
 //   - CREATE, DROP and RENAME: ddl.go. Views: view.go.

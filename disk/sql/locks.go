@@ -29,7 +29,7 @@ func (s *Session) acquireMDL(schema, name, alias string, mode mdl.Mode) error {
 
 func (s *Session) acquireOrCheckLocked(schema, name, alias string, mode mdl.Mode) error {
 	s.stmt.usedTable = true
-	if s.txn.InXA() && s.evalSession.Personality.GuardsEndedXABranches() {
+	if s.txn.InXA() && s.xaStatement().isGuarded() {
 		if err := s.txn.CheckXAAccess(mode.Writes()); err != nil {
 			return err
 		}

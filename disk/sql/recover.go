@@ -40,8 +40,9 @@ func (s *Session) recoverPanic(err *error) {
 	s.mustDisconnect = true
 	s.calls.subStatementDepth, s.calls.locals = 0, nil
 	s.txn.Rollback() // tables without transactions keep their changes
-	s.locks.releaseStatement()
-	s.locks.releaseTransaction()
+	if s.locks.releaseStatement(); !s.txn.IsPrepared() {
+		s.locks.releaseTransaction()
+	}
 	if s.replica != nil {
 		s.replica.afterPanic()
 	}

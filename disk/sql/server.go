@@ -69,6 +69,7 @@ type Server struct {
 	panicLog         atomic.Pointer[func(cause, stack string)]
 	lastConnectionID atomic.Uint64 // the most recently assigned
 	preparedCount    atomic.Int64  // prepared statements of all sessions
+	shuttingDown     atomic.Bool
 
 	mu       sync.Mutex
 	sessions map[uint64]*Session
@@ -136,10 +137,13 @@ func (s *Server) threadsRunning() (n uint64) {
 	return n
 }
 
-// Close rolls back the prepared XA branches, stops the event scheduler and closes all tables. The sessions must be closed
-// first.
+// BeginShutdown announces that the server is about to close its sessions. Their prepared XA branches then stay prepared
+// under every personality.
+func (s *Server) BeginShutdown() { s.shuttingDown.Store(true) }
+
+// Close stops the event scheduler and closes all tables. The sessions must be closed first.
 func (s *Server) Close() error {
-	s.rollBackDetached()
+	s.leaveDetached()
 	s.events.Close()
 	s.tempStorage.close()
 	var err error
@@ -248,7 +252,7 @@ func (s *Session) Close() {
 	if s.registeredSlave {
 		s.server.master.Unregister(s.client.ID)
 	}
-	id, detaches := s.xaStatement().survivingBranch()
+	detaches := s.xaStatement().outlivesConnection()
 	if s.detached = detaches; detaches {
 		s.locks.releaseGlobalRead()
 	} else {
@@ -258,12 +262,15 @@ func (s *Session) Close() {
 	s.server.mu.Lock()
 	defer s.server.mu.Unlock()
 	if delete(s.server.sessions, s.client.ID); detaches {
-		s.server.detached[id] = s
+		s.server.detached[s.txn.XID()] = s
 	}
 }
 
 // releaseResources rolls back a closed session's transaction, drops its temporary tables and releases its metadata locks.
 func (s *Session) releaseResources() {
+	if s.txn.IsPrepared() {
+		s.txn.EndPrepared(false)
+	}
 	if s.binlog != nil {
 		s.binlog.close()
 	}

@@ -49,21 +49,28 @@ func (x xaStatement) execRecover(q *ast.XA, out Output) error {
 	return s.sendRows(out, columns, rows...)
 }
 
-// checkNotEnded refuses savepoints and temporary tables after XA END, if the personality does so.
+// isGuarded reports whether the state of the branch restricts statements. A prepared branch must never change.
+func (x xaStatement) isGuarded() bool {
+	return x.session.txn.IsPrepared() || x.session.evalSession.Personality.GuardsEndedXABranches()
+}
+
+// checkNotEnded refuses savepoints and temporary tables after XA PREPARE, or after XA END if the personality does so.
 func (x xaStatement) checkNotEnded() error {
 	s := x.session
-	if s.txn.HasEndedXA() && s.evalSession.Personality.GuardsEndedXABranches() {
+	if s.txn.HasEndedXA() && x.isGuarded() {
 		return s.txn.CheckNoXA()
 	}
 	return nil
 }
 
-// survivingBranch returns the session's prepared branch, if that outlives the connection. In a cluster it does not,
-// because XA RECOVER and XA COMMIT reach only one shard.
-func (x xaStatement) survivingBranch() (txn.XID, bool) {
+// outlivesConnection reports whether the session has a prepared branch that the end of its connection leaves prepared. In
+// a cluster it has none, because XA RECOVER and XA COMMIT reach only one shard.
+func (x xaStatement) outlivesConnection() bool {
 	s := x.session
-	id, prepared := s.txn.PreparedXID()
-	return id, prepared && s.evalSession.Personality.KeepsPreparedXABranches() && s.replica == nil && !s.client.runsEvent && !s.client.worksForServer()
+	if !s.txn.IsPrepared() || s.replica != nil || s.client.runsEvent || s.client.worksForServer() && !s.client.recoversXA {
+		return false
+	}
+	return s.evalSession.Personality.KeepsPreparedXABranches() || s.client.recoversXA || s.server.shuttingDown.Load()
 }
 
 // endDetached commits or rolls back the branch of a detached session.
@@ -81,7 +88,7 @@ func (x xaStatement) endDetached(id txn.XID, commit bool) error {
 	if owner == nil {
 		return errno.New(errno.XaerNota)
 	}
-	defer owner.releaseResources()
+	defer s.server.returnDetached(owner)
 	return owner.runAsStatement(nil, func() error {
 		owner.evalSession.Killed, owner.disconnect = s.evalSession.Killed, s.disconnect // for the wait for a semi-synchronous slave
 		return owner.txn.EndPrepared(commit)
@@ -103,9 +110,24 @@ func (s *Server) takeDetached(id txn.XID) *Session {
 	return owner
 }
 
-func (s *Server) rollBackDetached() {
+// returnDetached releases a session that takeDetached has returned, or puts it back if its branch is still prepared.
+func (s *Server) returnDetached(owner *Session) {
+	if !owner.txn.IsPrepared() {
+		owner.releaseResources()
+		return
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.detached[owner.txn.XID()] = owner
+}
+
+// leaveDetached releases the detached sessions. Their stored branches stay prepared for the next start.
+func (s *Server) leaveDetached() {
 	for _, id := range s.xaRegistry.Prepared() {
 		if owner := s.takeDetached(id); owner != nil {
+			if owner.txn.LeavePrepared() && owner.binlog != nil {
+				owner.binlog.Close() // drops the events, which a rollback could log
+			}
 			owner.releaseResources()
 		}
 	}

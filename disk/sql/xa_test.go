@@ -7,7 +7,6 @@ import (
 	"github.com/pandabeardb/panda/disk/binlog/logfiles"
 	"github.com/pandabeardb/panda/disk/personality"
 	"github.com/pandabeardb/panda/disk/sql"
-	"github.com/pandabeardb/panda/disk/sql/sqltest"
 )
 
 const noBranches = "formatID|gtrid_length|bqual_length|data\n"
@@ -105,15 +104,47 @@ func TestPreparedBranchOutlivesItsConnection(t *testing.T) {
 	})
 }
 
-func TestPreparedBranchEnds(t *testing.T) {
+func TestPreparedBranchEndsWithItsConnectionIn55(t *testing.T) {
+	h := newHouse(t)
+	h.prepareBranch().Close()
+	h.guest("test").repeat("XA RECOVER", noBranches)
+}
+
+func TestPreparedBranchOutlivesTheServer(t *testing.T) {
 	path := t.TempDir()
-	t.Run("with its connection in 5.5", func(t *testing.T) {
-		h := newHouse(t)
-		h.prepareBranch().Close()
-		h.guest("test").repeat("XA RECOVER", noBranches)
-	})
-	t.Run("with the server", func(t *testing.T) { openHouseOf(t, path, personality.MySQL84).prepareBranch().Close() })
-	if rows := sqltest.Run(openHouseOf(t, path, personality.MySQL84).guest("test").Session, "SELECT id FROM t"); rows != "id\n" {
-		t.Errorf("after a restart: %q", rows)
+	t.Run("prepare", func(t *testing.T) { openHouseOf(t, path, personality.MySQL84).prepareBranch().Close() })
+	h := openHouseOf(t, path, personality.MySQL84)
+	if count, err := h.server.RecoverXA(); count != 1 || err != nil {
+		t.Fatal(count, err)
 	}
+	g := h.guest("test")
+	g.repeat("SELECT id FROM t", "id\n")
+	g.run("SELECT COUNT(*) AS n FROM information_schema.innodb_trx", "n\n1\n")
+	g.run("XA COMMIT 'x'", "")
+	g.repeat("SELECT id FROM t", "id\n1\n")
+}
+
+func TestPreparedBranchCannotChangeIn55(t *testing.T) {
+	g := openHouseOf(t, t.TempDir(), personality.MySQL55).guest("test")
+	for _, statement := range []string{"CREATE TABLE t (id INT PRIMARY KEY) ENGINE=InnoDB", "XA START 'x'", "SAVEPOINT s", "INSERT t VALUES (1)", "XA END 'x'", "XA PREPARE 'x'"} {
+		g.run(statement, "")
+	}
+	for _, statement := range []string{"ROLLBACK TO s", "INSERT t VALUES (2)", "SELECT id FROM t LOCK IN SHARE MODE"} {
+		g.run(statement, "XAER_RMFAIL")
+	}
+	g.run("XA COMMIT 'x'", "")
+	g.repeat("SELECT id FROM t", "id\n1\n")
+}
+
+func TestPreparedBranchSurvivesADeadlockInAFunction(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h := newHouse84(t)
+		a, b := h.prepareBranch(), h.guest("test")
+		b.run("CREATE TABLE other (id INT)", "")
+		b.run("CREATE FUNCTION f() RETURNS INT READS SQL DATA RETURN (SELECT COUNT(*) FROM other)", "")
+		dropped := b.start("DROP TABLE other, t")
+		a.run("SELECT f() FROM t", "Deadlock")
+		a.run("XA COMMIT 'x'", "")
+		dropped("")
+	})
 }

@@ -178,11 +178,7 @@ func (t *Trx) MarkSpilled(n int, id uint64) {
 	}
 	for _, c := range t.changes[:n] {
 		r := c.Row.table
-		if !slices.Contains(r.writers, t) {
-			r.writers, t.spilledTo = append(r.writers, t), append(t.spilledTo, r)
-			r.undoSeq.Store(math.MaxUint64)
-		}
-		r.noteLogged(id)
+		t.joinWriters(r)
 		t.addBytes(-int64(c.Version.bytes))
 		c.Row.moveToPages(g, c.Version)
 		if c.Row.spiller == nil && c.Version.seq > oldest {
@@ -205,6 +201,24 @@ func (t *Trx) MarkSpilled(n int, id uint64) {
 	t.changes = slices.Delete(t.changes, 0, n)
 	t.spilled, t.overfull, t.meter = t.spilled+n, false, memlimit.Meter{}
 	t.CompactLocks()
+}
+
+// joinWriters records that a table's pages have a change of the transaction.
+func (t *Trx) joinWriters(r *TableVersions) {
+	if !slices.Contains(r.writers, t) {
+		r.writers, t.spilledTo = append(r.writers, t), append(t.spilledTo, r)
+		r.undoSeq.Store(math.MaxUint64)
+	}
+	r.noteLogged(t.ID)
+}
+
+// ResumeSpilled gives a new transaction the changes that the pages have had since before the start. MarkActive has been
+// called for the ID. The latch is held exclusively.
+func (t *Trx) ResumeSpilled(id uint64, changes int, tables []*TableVersions) {
+	t.ID, t.spilled = id, changes
+	for _, r := range tables {
+		t.joinWriters(r)
+	}
 }
 
 // MarkUndone notes that only the first n changes are still in the pages. The latch is held exclusively.

@@ -129,8 +129,8 @@ func (s *Space) checkTransactions(newest uint64, canRollBack func([]byte) bool) 
 			switch {
 			case state == page.UndoActive && !accepted:
 				return fmt.Errorf("%w: a transaction was not finished", ErrUnclean)
-			case state == page.UndoPrepared:
-				return fmt.Errorf("%w: a distributed transaction is prepared, and neither committed nor rolled back", ErrUnclean)
+			case state == page.UndoPrepared && !accepted:
+				return fmt.Errorf("%w: a distributed transaction is prepared, and neither committed nor rolled back; XA RECOVER lists it on the server that prepared it", ErrUnclean)
 			}
 		}
 	}

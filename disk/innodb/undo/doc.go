@@ -3,6 +3,7 @@
 // disk/innodb appends a Record for each row that it changes in the pages before the commit, and for each committed
 // change whose old version does not fit in memory (record.go). A Writer changes logs within a mini-transaction, so the
 // logs are as durable as the rows (log.go). Recover finds the logs after a restart (recover.go).
+// XA PREPARE changes the state of a transaction's logs, and adds the XID (xa.go).
 //
 // # Layout
 //

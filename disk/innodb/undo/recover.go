@@ -9,14 +9,16 @@ import (
 
 // Logs are the undo logs of one transaction.
 type Logs struct {
-	TrxID          uint64
-	Insert, Update Log
+	TrxID                  uint64
+	Insert, Update         Log
+	Prepared, HasSavedRows bool // see Writer.Prepare
+	XID                    XID  // set by Recover
 }
 
 // Found lists the undo logs of this package that Recover finds in a system tablespace.
 type Found struct {
 	Rollback uint32 // the rollback segment's page
-	Active   []Logs // of transactions that must be rolled back
+	Active   []Logs // of transactions that have not ended
 	History  []Log  // to be purged, oldest first
 }
 
@@ -74,7 +76,8 @@ func (f *Found) addActive(system *tablespace.Space, no uint32, slot int) error {
 		return err
 	}
 	defer p.Release()
-	if !IsOurs(p.Data) || page.UndoState(p.Data) != page.UndoActive {
+	state := page.UndoState(p.Data)
+	if !IsOurs(p.Data) || state != page.UndoActive && state != page.UndoPrepared {
 		return nil
 	}
 	id := get64(p.Data, logTrxID)
@@ -82,6 +85,7 @@ func (f *Found) addActive(system *tablespace.Space, no uint32, slot int) error {
 	if at < 0 {
 		at, f.Active = len(f.Active), append(f.Active, Logs{TrxID: id})
 	}
+	f.Active[at].parsePrepared(p.Data)
 	l := parseLog(p.Data, slot)
 	if l.insert {
 		f.Active[at].Insert = l

@@ -166,7 +166,7 @@ func TestLogsAcrossPages(t *testing.T) {
 			t.Fatalf("recovered %s, want %s", got, want)
 		}
 	}
-	wantFound([]Logs{{5, inserts, updates}}, shared)
+	wantFound([]Logs{{TrxID: 5, Insert: inserts, Update: updates}}, shared)
 
 	for left := records[&inserts]; len(left) > 0; left = left[:len(left)-1] { // a rollback
 		p, at, err := w.Top(&inserts)

@@ -42,6 +42,8 @@ type Host interface {
 	// InMultiStatementTransaction reports whether the session is in a transaction that spans several statements.
 	InMultiStatementTransaction() bool
 	InProcedure() bool
+	// InDurableXA reports whether the session is in an XA branch that may be committed after a restart.
+	InDurableXA() bool
 	// FindsLastInsert reports whether "column IS NULL" would find the last inserted row (sql_auto_is_null).
 	FindsLastInsert() bool
 	Isolation() disk.Isolation
@@ -117,6 +119,7 @@ type pendingTransaction struct {
 	zone                    string // for BEGIN; see binlog.Dialect.NeedsZone
 	mode                    uint64 // for BEGIN: the sql_mode in which a functional key, or else a CHECK, was first evaluated
 	hasMode, modeOfKey      bool
+	lacksEvents             bool            // see RestorePending
 	unlogged                *planner.Source // a table of InnoDB that was written with sql_log_bin = 0
 }
 
@@ -240,6 +243,9 @@ func (r *Recorder) Record() disk.CommitRecord {
 	r.group.Published, r.group.InDoubt = false, false
 	if r.pending.unlogged != nil {
 		r.noteUnloggedTable(r.pending.unlogged)
+	}
+	if r.pending.lacksEvents {
+		r.server.Log.ReportLostEvents(errPreparedWithoutLog)
 	}
 	switch {
 	case r.transaction.cache.Len() == 0 && (r.GTID.IsZero() || r.pending.unlogged == nil): // unlogged rows commit with their GTID

@@ -161,6 +161,9 @@ func (r *Recorder) begin(root *summary, create *ast.CreateTable, more traits) er
 	if weak && (create != nil || f.access&(writesInnoDB|readsTransactional) != 0) {
 		f.traits |= needsRows
 	}
+	if r.variables.BinlogFormat == variables.FormatMixed && r.host.InDurableXA() { // a restart releases the locks on the rows that it has only read
+		f.traits |= needsRows
+	}
 	if create != nil && !create.Temporary && r.server.Log.IsNewer() { // MySQL may derive other column types from the query
 		f.traits |= needsRows
 	}

@@ -279,6 +279,19 @@ func (t *composite) commit() (err error) {
 	return errors.Join(err, t.memory.Commit(), t.endScratch(disk.Transaction.Commit))
 }
 
+// commitPrepared commits the stored part of a prepared branch, with its events. After an error, nothing has changed.
+func (t *composite) commitPrepared() error {
+	var record disk.CommitRecord
+	if t.journal != nil {
+		record = t.journal.Record()
+	}
+	err := t.onDisk.(disk.Preparer).CommitPrepared(record)
+	if err == nil && t.journal != nil {
+		t.journal.Committed()
+	}
+	return err
+}
+
 // commitCarried commits the directory's transaction with the options in t.carried. It begins a transaction if there is
 // none.
 func (t *composite) commitCarried() error {

@@ -16,8 +16,8 @@
 //	EndPrepared    the same, for a prepared branch whose connection has ended
 //	Close          the connection ends
 //
-// Every one of them goes through composite.commit or composite.rollback, and every partial rollback
-// through Undo. Metadata locks are not part of a Txn: the session releases them once Active is false.
+// Abort and Rollback leave a prepared branch alone. Every end goes through composite.commit or composite.rollback, and
+// every partial rollback through Undo. Metadata locks are not part of a Txn: the session releases them once Active is false.
 //
 // # The binary log
 //
@@ -36,6 +36,6 @@
 //
 // # Limits
 //
-// XA PREPARE writes nothing to disk, so a prepared branch is rolled back when the server stops. Close also rolls it back,
-// as in MySQL 5.5; to keep the branch, a session delays Close until after EndPrepared.
+// A session with a prepared branch calls EndPrepared or LeavePrepared before Close. Only the changes of InnoDB's permanent
+// tables outlast the server.
 package txn

@@ -5,7 +5,7 @@ import "github.com/pandabeardb/panda/disk"
 // A Journal collects a transaction's events for the binary log.
 type Journal interface {
 	// Record returns the record to write with a commit, or nil. Committed is called afterwards, whether or not the
-	// commit succeeds.
+	// commit succeeds, unless the transaction stays prepared.
 	Record() disk.CommitRecord
 	Committed()
 	// RollBack is called before a rollback releases the locks.

@@ -21,6 +21,8 @@ type Host interface {
 	AwaitCommit() error       // called instead for a prepared XA branch, which stays prepared after an error
 	RollsBackOnTimeout() bool // innodb_rollback_on_timeout
 	Warn(*errno.Error)
+	// StorePrepared calls t.Prepare, if the server keeps prepared branches.
+	StorePrepared(t disk.Preparer, id XID) (stored bool, err error)
 }
 
 // A Txn is the transaction state of one connection. It lasts as long as the connection.
@@ -289,8 +291,12 @@ func (t *Txn) Commit() error {
 	return err
 }
 
-// Abort discards the transaction's changes, row locks and savepoints. An active transaction stays active.
+// Abort discards the transaction's changes, row locks and savepoints. An active transaction stays active. A prepared
+// branch is not affected.
 func (t *Txn) Abort() error {
+	if t.IsPrepared() {
+		return nil
+	}
 	if t.onDisk != nil {
 		t.counters.Add(variables.HandlerRollback, 1)
 	}
@@ -300,8 +306,11 @@ func (t *Txn) Abort() error {
 	return t.rollback()
 }
 
-// Rollback aborts and ends the transaction.
+// Rollback aborts and ends the transaction. A prepared branch is not affected.
 func (t *Txn) Rollback() error {
+	if t.IsPrepared() {
+		return nil
+	}
 	if t.xa.failure == 0 {
 		t.xa.noteRollback(nil)
 	}
@@ -312,9 +321,6 @@ func (t *Txn) Rollback() error {
 // EndAfterDeadlock rolls back and ends the transaction. An XA branch stays, but can only be rolled back. A prepared
 // branch is not affected.
 func (t *Txn) EndAfterDeadlock() {
-	if t.xa.state == xaPrepared {
-		return
-	}
 	if t.xa.noteRollback(disk.ErrDeadlock); t.xa.state == xaNone {
 		t.Rollback()
 	} else {
@@ -337,7 +343,7 @@ func (t *Txn) End(rollback, chain bool) (err error) {
 	return err
 }
 
-// Close rolls back the transaction and unregisters its XA branch.
+// Close rolls back the transaction and unregisters its XA branch, which must not be prepared.
 func (t *Txn) Close() {
 	t.Unpin()
 	t.Rollback()

@@ -30,10 +30,11 @@ func newFixture(registry *XARegistry) *fixture {
 func (f *fixture) logf(format string, args ...any) {
 	f.log = append(f.log, fmt.Sprintf(format, args...))
 }
-func (f *fixture) CheckCommit() error       { return f.refusal }
-func (f *fixture) AwaitCommit() error       { return nil }
-func (f *fixture) RollsBackOnTimeout() bool { return false }
-func (f *fixture) Warn(*errno.Error)        { f.logf("warning") }
+func (f *fixture) CheckCommit() error                             { return f.refusal }
+func (f *fixture) StorePrepared(disk.Preparer, XID) (bool, error) { return false, nil }
+func (f *fixture) AwaitCommit() error                             { return nil }
+func (f *fixture) RollsBackOnTimeout() bool                       { return false }
+func (f *fixture) Warn(*errno.Error)                              { f.logf("warning") }
 
 func (f *fixture) BeginOnDisk(o disk.TransactionOptions) (disk.Transaction, error) {
 	f.logf("begin(%s)", [...]string{"RU", "RC", "RR", "S"}[o.Isolation])

@@ -30,13 +30,12 @@ func (s xaState) String() string {
 const XIDSizeMax = 128
 
 // An XID identifies a branch of an XA transaction.
-type XID struct {
-	FormatID     uint64
-	GTRID, BQual string
-}
+type XID = disk.XID
 
 // XIDOf returns the XID that a statement names.
-func XIDOf(q *ast.XA) XID { return XID{q.Format, string(q.Global), string(q.Branch)} }
+func XIDOf(q *ast.XA) XID {
+	return XID{FormatID: q.Format, GTRID: string(q.Global), BQual: string(q.Branch)}
+}
 
 // An XARegistry holds the XA branches of all sessions. It is safe for concurrent use.
 type XARegistry struct {
@@ -81,13 +80,13 @@ type xaBranch struct {
 	id       XID
 	state    xaState
 	failure  errno.Code // why the engine has rolled the branch back, or 0
-	guarded  bool       // the session uses CheckXAAccess
+	stored   bool       // the branch is prepared on disk
 }
 
 // noteRollback records that an error has discarded the transaction's work, so that the branch cannot commit.
 func (b *xaBranch) noteRollback(cause error) {
 	switch {
-	case b.state == xaNone:
+	case b.state == xaNone, b.state == xaPrepared:
 	case errors.Is(cause, disk.ErrDeadlock):
 		b.failure = errno.XaRbdeadlock
 	case errors.Is(cause, disk.ErrLockWaitTimeout):
@@ -127,14 +126,15 @@ func (t *Txn) CheckNoTransaction() error {
 // HasEndedXA reports whether the session's branch is idle or prepared.
 func (t *Txn) HasEndedXA() bool { return t.xa.state == xaIdle || t.xa.state == xaPrepared }
 
-// PreparedXID returns the XID of the session's branch, and whether that branch is prepared and can be committed.
-func (t *Txn) PreparedXID() (XID, bool) {
-	return t.xa.id, t.xa.state == xaPrepared && t.xa.failure == 0
-}
+// IsPrepared reports whether the session's branch is prepared. Only EndPrepared and LeavePrepared end such a branch.
+func (t *Txn) IsPrepared() bool { return t.xa.state == xaPrepared }
+
+// XID returns the XID of the session's branch.
+func (t *Txn) XID() XID { return t.xa.id }
 
 // CheckXAAccess returns an error if the session's branch may no longer use tables, because it has ended or has been rolled back.
 func (t *Txn) CheckXAAccess(writes bool) error {
-	switch t.xa.guarded = true; {
+	switch {
 	case t.xa.failure != 0:
 		t.xa.moveTo(xaRollbackOnly)
 		return errno.New(t.xa.failure)
@@ -145,7 +145,7 @@ func (t *Txn) CheckXAAccess(writes bool) error {
 }
 
 // refusesLocks reports whether the branch may only read without locks.
-func (b *xaBranch) refusesLocks() bool { return b.state == xaPrepared && b.guarded }
+func (b *xaBranch) refusesLocks() bool { return b.state == xaPrepared }
 
 // ExecXA executes XA START, END, PREPARE, COMMIT or ROLLBACK. tablesLocked says that LOCK TABLES is in effect.
 func (t *Txn) ExecXA(q *ast.XA, tablesLocked bool) error {
@@ -163,13 +163,19 @@ func (t *Txn) ExecXA(q *ast.XA, tablesLocked bool) error {
 	if t.xa.failure != 0 && q.Action != ast.XARollback {
 		return t.refuseFailedBranch(q.Action)
 	}
-	if t.xa.state == xaPrepared && q.Action == ast.XACommit {
-		if t.diskWrites > 0 {
+	if t.IsPrepared() {
+		if q.Action == ast.XACommit && t.diskWrites > 0 {
 			if err := t.host.AwaitCommit(); err != nil {
 				return err
 			}
 		}
-		return t.EndPrepared(true)
+		return t.EndPrepared(q.Action == ast.XACommit)
+	}
+	if onDisk, ok := t.onDisk.(disk.Preparer); ok && next == xaPrepared {
+		if t.xa.stored, err = t.host.StorePrepared(onDisk, id); err != nil {
+			defer t.xa.moveTo(xaNone)
+			return errors.Join(errno.New(errno.XaRbrollback), t.warnIfIncomplete(t.Rollback()))
+		}
 	}
 	t.xa.id = id
 	t.xa.moveTo(next)
@@ -184,14 +190,43 @@ func (t *Txn) ExecXA(q *ast.XA, tablesLocked bool) error {
 	return nil
 }
 
-// EndPrepared commits or rolls back the prepared branch. Before a commit, the caller has called Host.AwaitCommit.
+// EndPrepared commits or rolls back the prepared branch. Before a commit, the caller has called Host.AwaitCommit. A
+// stored branch stays prepared if its commit fails.
 func (t *Txn) EndPrepared(commit bool) error {
-	if t.xa.moveTo(xaNone); !commit {
+	if commit && t.xa.stored {
+		if err := t.commitPrepared(); err != nil {
+			return err
+		}
+	}
+	defer t.xa.moveTo(xaNone) // last: a transaction manager takes a branch that XA RECOVER omits as finished
+	if t.xa.state = xaIdle; !commit {
 		return t.warnIfIncomplete(t.Rollback())
 	}
 	t.prepared = true
 	defer func() { t.prepared = false }()
 	return t.Commit()
+}
+
+// ResumePrepared gives a new session a branch that was prepared before the start.
+func (t *Txn) ResumePrepared(id XID, onDisk disk.Preparer) error {
+	if !t.xa.registry.add(id) {
+		return errno.New(errno.XaerDupid)
+	}
+	t.activate(true)
+	t.onDisk, t.usedInnoDB, t.xa.id, t.xa.stored = onDisk, true, id, true
+	t.xa.moveTo(xaPrepared)
+	return nil
+}
+
+// LeavePrepared lets a stored branch outlast Close and the server. It reports whether there is such a branch.
+func (t *Txn) LeavePrepared() bool {
+	if !t.xa.stored {
+		return false
+	}
+	t.onDisk.(disk.Preparer).LeavePrepared()
+	t.onDisk = nil
+	t.xa.moveTo(xaNone)
+	return true
 }
 
 // moveTo changes the state of a registered branch. xaNone unregisters it.
@@ -200,7 +235,7 @@ func (b *xaBranch) moveTo(state xaState) {
 	defer b.registry.mu.Unlock()
 	if b.state, b.registry.all[b.id] = state, state; state == xaNone {
 		delete(b.registry.all, b.id)
-		b.failure = 0
+		b.failure, b.stored = 0, false
 	}
 }
 

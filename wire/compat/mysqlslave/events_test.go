@@ -64,6 +64,9 @@ func TestEventsMatchMySQL(t *testing.T) {
 			if strings.HasPrefix(line, "XA COMMIT") { // panda's recovery needs the XID event
 				want = strings.Replace(want, "Query COMMIT", "Xid COMMIT /* # */", 1)
 			}
+			if format == "MIXED" && strings.HasPrefix(line, "XA COMMIT") { // a branch may be committed after a restart
+				want = "Query BEGIN\nTable_map # (test.i)\nWrite_rows # flags: STMT_END_F\nXid COMMIT /* # */\n"
+			}
 			if format == "MIXED" && strings.HasPrefix(line, "CALL fill(") { // logging the statement as text would turn the procedure's DATE variable into a string
 				want = "Query BEGIN\nTable_map # (test.i)\nWrite_rows # flags: STMT_END_F\nXid COMMIT /* # */\n"
 			}
