@@ -196,7 +196,7 @@ func FuzzDispatcher(f *testing.F) {
 		r := rigs[compat]
 		r.t = t
 		r.restart()
-		s := r.server.Open(0, wire.Peer{}).(*session)
+		s := r.server.OpenAs(ProtocolASCII, 0, wire.Peer{}).(*session)
 		defer s.Close(wire.ByPeer)
 		out := &wire.Out{NowMS: startMS}
 		n, next := s.Feed(append(line, '\n'), out)
