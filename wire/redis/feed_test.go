@@ -222,6 +222,59 @@ func TestMessageFollowsEarlierChanges(t *testing.T) {
 	}
 }
 
+// Sentinel must prefer the replica that has acknowledged a write, although another one has had a longer stream.
+func TestAcknowledgedReplicaHasTheHighestOffset(t *testing.T) {
+	r := newRigWith(t, 64<<20, true)
+	c, replicas := r.dial(), &r.server.replica.Replicas
+	offsets := map[*replication.Replica]int64{}
+	attach := func(port string) *replication.Replica {
+		x := &replication.Replica{Port: port, Feed: replication.NewFeed(r.server.env.Effects, r.server.env.Objects.Databases, 256<<20, func() {})}
+		offsets[x] = replicas.Add(x)
+		return x
+	}
+	send := func(x *replication.Replica) {
+		r.server.env.Effects.Flush()
+		for more := true; more; {
+			var out []byte
+			var err error
+			if out, more, err = x.Feed.Append(nil, r.server.workers[0].space, r.nowMS); err != nil {
+				t.Fatal(err)
+			}
+			x.RecordSent(out, 1)
+			offsets[x] += int64(len(out))
+		}
+	}
+	large := make([]byte, 600<<10)
+	rand.NewChaCha8([32]byte{}).Read(large)
+	c.call("hset", "large", "f", string(large))
+	early, importer, late := attach("1"), attach("0"), attach("2")
+	early.Feed.Dumped()
+	importer.Feed.Dumped()
+	c.call("hset", "large", "g", "1")
+	send(early)
+	send(late)
+	late.Feed.Dumped()
+	send(late) // the whole hash
+
+	c.call("set", "k", "v")
+	request := replicas.Ask(r.server.env.Effects.Open())
+	send(early)
+	early.Acknowledge(offsets[early], r.nowMS)
+	if n := replicas.Have(request); n != 1 || offsets[early] <= offsets[late] {
+		t.Errorf("WAIT counts %d; the offset is %d with the write and %d without", n, offsets[early], offsets[late])
+	}
+	if send(importer); offsets[importer] > 1000 {
+		t.Errorf("an import got %d bytes", offsets[importer])
+	}
+	send(late)
+	send(early)
+	before := replicas.Offset()
+	send(late)
+	if send(early); replicas.Offset() != before {
+		t.Error("idle streams keep growing")
+	}
+}
+
 // TestFeedKeepsEntriesRead copies trimmed streams, whose groups have read more entries than the copy has.
 func TestFeedKeepsEntriesRead(t *testing.T) {
 	testenv.LongOnly(t)

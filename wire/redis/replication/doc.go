@@ -16,6 +16,8 @@
 // that changed while the dump was being sent, the key's whole current value is sent with RESTORE. Sequence numbers
 // identify the earlier changes that this value already includes.
 //
+// Each replica has its own stream. Padding (padding.go) keeps their offsets comparable.
+//
 // A replica that falls more than queueBytesMax bytes behind is disconnected and needs a full resynchronization.
 //
 // # As a replica

@@ -57,6 +57,8 @@ type Feed struct {
 
 	asked    atomic.Pointer[AckRequest] // the latest request
 	answered uint64                     // the number of the last request that was sent
+
+	lead func() (ahead int64, group record.Group) // see padding.go; nil: the stream gets no padding
 }
 
 // key identifies a key by its name and the store's database number, which clients do not see.
@@ -245,6 +247,9 @@ func (f *Feed) Append(dst []byte, s *object.Space, nowMS int64) (out []byte, mor
 		case records == nil:
 			if given >= f.dueAfter {
 				f.writeQueued(&f.due)
+			}
+			if f.pad(len(f.out.Buf)-from, given) {
+				return f.out.Buf, true, nil
 			}
 			if whole {
 				f.out.Buf = append(f.out.Buf, GetAckCommand...)

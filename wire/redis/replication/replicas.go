@@ -20,6 +20,8 @@ type Replica struct {
 	acked   atomic.Int64 // the offset that the replica has acknowledged
 	ackedMS atomic.Int64 // the time of the last acknowledgement; 0: the replica is still reading the dump
 
+	group atomic.Uint64 // the last group of changes in the stream
+
 	ackRequest uint64      // the number of the last AckRequest that was sent
 	answered   ackProgress // what the replica has received
 	synced     ackProgress // what the replica has synced to its log
@@ -47,6 +49,7 @@ func (c *Replica) SetWake(f func()) {
 // RecordSent records that b has been sent. `backlog` is the minimum number of bytes to keep for resuming after a
 // disconnect.
 func (c *Replica) RecordSent(b []byte, backlog int) {
+	c.group.Store(uint64(c.Feed.group)) // first, because Replicas.lead reads it last
 	c.sent.Add(int64(len(b)))
 	if c.backlog = append(c.backlog, b...); len(c.backlog) > 2*backlog {
 		c.backlog = append(c.backlog[:0], c.backlog[len(c.backlog)-backlog:]...)
@@ -98,6 +101,9 @@ func (x *Replicas) Add(c *Replica) (offset int64) {
 	x.Full.Add(1)
 	offset = x.offset()
 	c.sent.Store(offset)
+	if c.Port != "" && c.Port != "0" { // Sentinel cannot promote other clients, such as panda import
+		c.Feed.lead = func() (int64, record.Group) { return x.lead(c) }
+	}
 	x.add(c)
 	return offset
 }
@@ -286,7 +292,7 @@ func (x *Replicas) shown(nowMS int64) (list []shownReplica) {
 
 // The method `shown` returns the replica's offset for display: the master's offset, which is the argument, minus the
 // replica's lag.
-// Each replica has its own stream, so the raw offsets are not comparable.
+// Each replica has its own stream, and the padding does not make them exactly equal in length.
 func (c *Replica) shown(most int64) int64 {
 	if c.ackedMS.Load() == 0 {
 		return 0
