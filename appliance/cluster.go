@@ -237,6 +237,9 @@ func (n *Node) openReplica(m *member.Node) func(*topology.State) func() {
 			n.noteClusterState(s.Table != nil)
 			if server := p.subscribers.Load(); server != nil {
 				server.SlotsChanged()
+				if m.Self() > 1 && server.HasPartialData() { // all nodes but the first have discarded their keys
+					_ = n.redis.loads.pass(server.EndLoad) // fails only if the node is stopping
+				}
 			}
 			n.redis.requestFunctionSync()
 			p.shards.Changed()

@@ -304,6 +304,7 @@ func (n *Node) end(ctx context.Context, endLoops func(context.Context) error) er
 	defer cancel()
 	n.pulse.rest()
 	n.stopWaking()
+	n.redis.loads.close()
 	if n.redis.server != nil {
 		n.redis.server.EndScripts() // do this first, because an admin request may be waiting for a script's locks
 	}

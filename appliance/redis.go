@@ -53,6 +53,7 @@ type redisPart struct {
 	addresses               []string      // of its listeners
 	plainAddrs, secureAddrs []net.Addr    // the addresses, split by whether they use TLS
 	functionSync            functionSync
+	loads                   loadGate
 }
 
 func (p *redisPart) isConfigured() bool { return len(p.config.Redis.Listeners) > 0 || p.config.AsRedis }
@@ -127,6 +128,8 @@ func (p *redisPart) open() error {
 		Apply:               p.applyParameters,
 		PrepareMove:         p.prepareMove,
 		DumpsForLog:         c.AsRedis && !c.Persist.On(),
+		HasPartialData:      p.restorePartial(),
+		KeepPartial:         p.keepPartial,
 		KeepFunctions:       p.keepFunctions,
 		KeepLibraryVersions: p.keepLibraryVersions,
 	})
@@ -174,7 +177,7 @@ func (p *redisPart) newFollower() *migration.Follower {
 	c := &p.config.Redis
 	text := c.Settings.Text
 	f := &migration.Follower{SyncLog: p.newLogSync(), Spool: ".", Note: func(text string) { p.log.Info("[replication] " + text) }}
-	f.OnReplace = func() { p.server.ResyncReplicas() }
+	f.BeginLoad, f.EndLoad = p.beginLoad, p.endLoad
 	for _, l := range c.Listeners {
 		f.Port = l.Port
 	}

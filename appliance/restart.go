@@ -136,7 +136,7 @@ func (n *Node) save() error {
 	} else {
 		state = n.store.Restart().State
 	}
-	state = n.redis.appendFunctionFields(slices.Clone(state))
+	state = n.redis.appendPartialField(n.redis.appendFunctionFields(slices.Clone(state)))
 	for _, f := range n.savedMark() {
 		state = setField(state, f)
 	}

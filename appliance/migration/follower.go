@@ -16,7 +16,8 @@ type Follower struct {
 	Target    func() (Endpoint, error)             // returns the server itself, with its credentials
 	Port      int                                  // the port announced to the master
 	SyncLog   func() error                         // see Config
-	OnReplace func()                               // see Config
+	BeginLoad func() error                         // see Config
+	EndLoad   func() error                         // see Config
 	Spool     string
 	Note      func(string)
 
@@ -66,12 +67,10 @@ func (f *Follower) Status() replication.FollowerStatus {
 		return replication.FollowerStatus{Offset: -1}
 	}
 	following := p.Following.Load()
-	return replication.FollowerStatus{Syncing: p.Syncing.Load() && !following, Loading: p.isPartial(), Up: following && p.Linked.Load() && !isFormer,
-		Offset: p.Offset.Load(), LostAt: p.LostAt.Load()}
+	syncing := p.Syncing.Load() && !following
+	return replication.FollowerStatus{Syncing: syncing, Loading: syncing && p.Loading.Load(), Up: following && p.Linked.Load() && !isFormer,
+		Offset: p.Offset.Load(), LostAt: p.LostAt.Load(), MasterID: p.SourceID.Load()}
 }
-
-// isPartial reports whether a replica has only a part of a dump.
-func (p *Progress) isPartial() bool { return p.Loading.Load() && !p.Following.Load() }
 
 // nextProgress returns the Progress of a new run. The replica still has the data that the last run, which may be nil,
 // has left.
@@ -79,7 +78,6 @@ func nextProgress(last *Progress) *Progress {
 	p := &Progress{}
 	if p.Offset.Store(-1); last != nil {
 		p.Offset.Store(last.Offset.Load())
-		p.Loading.Store(last.isPartial())
 		p.LostAt.Store(last.LostAt.Load())
 	}
 	return p
@@ -102,12 +100,14 @@ func (f *Follower) run(ctx context.Context, source func() Endpoint) {
 		master := source() // the password may have changed
 		target, err := f.Target()
 		if err == nil {
-			err = Run(ctx, Config{Source: master, Target: target, Replace: true, Port: f.Port, SyncLog: f.SyncLog, OnReplace: f.OnReplace, Spool: f.Spool, Note: f.Note}, p)
+			err = Run(ctx, Config{Source: master, Target: target, Replace: true, Port: f.Port, SyncLog: f.SyncLog, BeginLoad: f.BeginLoad, EndLoad: f.EndLoad, Spool: f.Spool, Note: f.Note}, p)
 		}
 		if err != nil && !errors.Is(err, context.Canceled) && err.Error() != said {
 			said = err.Error()
 			if errors.Is(err, errLogin) {
 				f.Note("Unable to AUTH to MASTER: " + said) // Redis's words
+			} else if errors.Is(err, ErrLost) {
+				f.Note("the master " + master.Address + " cannot resume, so a full synchronization follows")
 			} else {
 				f.Note("the master " + master.Address + " is not followed: " + said)
 			}

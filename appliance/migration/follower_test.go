@@ -25,7 +25,10 @@ func TestPromotionFinishesTheLoad(t *testing.T) {
 	r := newRig(t)
 	r.sourceClient.Call("DEBUG", "POPULATE", "20000")
 	f, applied := r.follower(t, nil), make(chan (<-chan struct{}), 1)
-	f.OnReplace = func() { applied <- f.End() }
+	f.BeginLoad = func() error {
+		applied <- f.End()
+		return nil
+	}
 	f.Follow("source", 0)
 	<-<-applied
 	if got := string(r.targetIs.Call("DBSIZE")); got != ":20000\r\n" {

@@ -28,7 +28,8 @@ type Config struct {
 	KeysPerSecond  int           // the maximum rate for loading the dump; 0: no limit
 	Spool          string        // folder for the spool files; "": the system's
 	SyncLog        func() error  // returns when the target's log has all its changes on disk; nil: the target has no log
-	OnReplace      func()        // called before Replace removes the data; may be nil
+	BeginLoad      func() error  // called before Replace removes the data; may be nil
+	EndLoad        func() error  // called when the dump has replaced the data; may be nil
 	Note           func(string)  // receives messages for the user
 }
 
@@ -51,6 +52,7 @@ type Progress struct {
 	Missing      atomic.Int64              // keys that the target lacks, as far as that can be counted; set at the end
 	MayBeDeleted atomic.Bool               // set at the end: deletions by the target's own clients would explain Missing
 	LostAt       atomic.Pointer[time.Time] // when the source was last disconnected after the dump
+	SourceID     atomic.Pointer[string]    // the source's replication ID
 	LeftOut      atomic.Int64              // keys that were skipped because their values have a module's type
 }
 
@@ -206,25 +208,37 @@ func (m *migration) run(ctx context.Context, stop func()) error {
 // keepDump reports whether that is still possible.
 func (m *migration) restore(ctx context.Context, keepDump func() bool) error {
 	p := m.progress
-	if m.config.Replace { // until the source's dump is complete, the target may have the only copy of the data
-		if err := m.source.dump.whole(); err != nil {
-			return fmt.Errorf("the dump did not arrive: %w", err)
-		}
-		if err := m.checkDump(); err != nil {
-			return err
-		}
-		if !keepDump() {
-			return ctx.Err()
-		}
-		p.Offset.Store(-1)
-		if p.Loading.Store(true); m.config.OnReplace != nil {
-			m.config.OnReplace()
-		}
-		if err := errors.Join(m.send("FLUSHALL", "FLUSHALL"), m.send("FUNCTION FLUSH", "FUNCTION", "FLUSH")); err != nil {
-			return err
-		}
+	if !m.config.Replace {
+		return m.load(ctx, m.source.dump)
 	}
-	return m.load(ctx, m.source.dump)
+	if err := m.source.dump.whole(); err != nil { // until then, the target may have the only copy of the data
+		return fmt.Errorf("the dump did not arrive: %w", err)
+	}
+	if err := m.checkDump(); err != nil {
+		return err
+	}
+	if !keepDump() {
+		return ctx.Err()
+	}
+	p.Offset.Store(-1)
+	p.Loading.Store(true)
+	if err := callIfSet(m.config.BeginLoad); err != nil {
+		return err
+	}
+	if err := errors.Join(m.send("FLUSHALL", "FLUSHALL"), m.send("FUNCTION FLUSH", "FUNCTION", "FLUSH")); err != nil {
+		return err
+	}
+	if err := m.load(ctx, m.source.dump); err != nil {
+		return err
+	}
+	return callIfSet(m.config.EndLoad)
+}
+
+func callIfSet(f func() error) error {
+	if f == nil {
+		return nil
+	}
+	return f()
 }
 
 // load sends the functions and keys of a dump to the target.

@@ -19,8 +19,7 @@ import (
 // source is the server that is being replicated.
 type source struct {
 	endpoint Endpoint
-	id       atomic.Pointer[string] // the source's replication id
-	start    int64                  // offset at the dump
+	start    int64 // offset at the dump
 	dump     *spool
 	commands *spool
 	total    atomic.Int64 // size of the dump; 0: unknown
@@ -63,7 +62,7 @@ func (s *source) begin(ctx context.Context) (*link, error) {
 		l.Close()
 		return nil, fmt.Errorf("%w: it replied %.100q", ErrSource, text)
 	}
-	s.id.Store(&words[1])
+	s.progress.SourceID.Store(&words[1])
 	if s.start, err = strconv.ParseInt(words[2], 10, 64); err != nil {
 		l.Close()
 		return nil, fmt.Errorf("%w: it replied %.100q", ErrSource, text)
@@ -127,10 +126,10 @@ func (s *source) again(ctx context.Context) (l *link, err error) {
 	for deadline := time.Now().Add(retryFor); ; {
 		if l, err = s.endpoint.dialContext(ctx); err == nil {
 			var text string
-			if text, err = s.sync(ctx, l, *s.id.Load(), s.offset()+1); err == nil {
+			if text, err = s.sync(ctx, l, *s.progress.SourceID.Load(), s.offset()+1); err == nil {
 				if words := strings.Fields(text); len(words) > 0 && words[0] == "CONTINUE" {
 					if len(words) > 1 {
-						s.id.Store(&words[1])
+						s.progress.SourceID.Store(&words[1])
 					}
 					return l, nil
 				}

@@ -159,7 +159,7 @@ func (m *migration) askHowFar(info infoFields) (hasArrived func() bool, err erro
 	s := m.source
 	if !info.isPanda() {
 		id, to := info["master_replid"], info.number("master_repl_offset") // a restart begins another history, with lower offsets
-		return func() bool { return (id == "" || id == *s.id.Load()) && s.offset() >= to }, nil
+		return func() bool { return (id == "" || id == *s.progress.SourceID.Load()) && s.offset() >= to }, nil
 	}
 	l, err := m.config.Source.dial()
 	if err != nil {

@@ -80,8 +80,8 @@ func TestSourceThatHasChangedItsHistory(t *testing.T) {
 	if err := x.end(); !errors.Is(err, ErrLastChanges) {
 		t.Errorf("a replica without its master: %v", err)
 	}
-	m := &migration{source: &source{start: 100, commands: &spool{}}}
-	m.source.id.Store(new("before"))
+	m := &migration{source: &source{start: 100, commands: &spool{}, progress: &Progress{}}}
+	m.source.progress.SourceID.Store(new("before"))
 	if hasArrived, _ := m.askHowFar(infoFields{"master_replid": "restarted", "master_repl_offset": "5"}); hasArrived() {
 		t.Error("the offset of another replication history was accepted")
 	}

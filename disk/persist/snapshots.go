@@ -185,6 +185,9 @@ func (k *Keyspace) Snapshot() error {
 	return <-answer
 }
 
+// IsTakingSnapshot reports whether a snapshot has begun and is not finished. Any goroutine may call it.
+func (k *Keyspace) IsTakingSnapshot() bool { return k.snapshots.running.Load() }
+
 // stats returns the current statistics.
 func (s *snapshots) stats() SnapshotStats {
 	s.mu.Lock()

@@ -18,6 +18,9 @@ import (
 // ErrBusy means that a dump is being written.
 var ErrBusy = errors.New("a dump is being written")
 
+// ErrPartial means that the keyspace is incomplete, so its dump must not replace the last one.
+var ErrPartial = errors.New("the data is incomplete")
+
 // Keyspace is the source of a dump.
 type Keyspace struct {
 	Store     *slab.Store
@@ -31,10 +34,11 @@ type Keyspace struct {
 
 // A Saver writes a keyspace's dump file. It is safe for concurrent use.
 type Saver struct {
-	Keyspace Keyspace
-	File     func() (disk dio.FS, name string, err error)    // location of the dump file
-	Whole    func(disk dio.FS, temporary, name string) error // called before a complete dump is renamed; may be nil
-	Ended    func(State)                                     // called after a dump has succeeded or failed; may be nil
+	Keyspace  Keyspace
+	File      func() (disk dio.FS, name string, err error)    // location of the dump file
+	Whole     func(disk dio.FS, temporary, name string) error // called before a complete dump is renamed; may be nil
+	Ended     func(State)                                     // called after a dump has succeeded or failed; may be nil
+	IsPartial func() bool                                     // reports whether the keyspace is incomplete; may be nil
 
 	writing sync.Mutex // held while a dump is being written
 	mu      sync.Mutex
@@ -158,8 +162,13 @@ func newPacer() (rest func()) {
 
 func (s *Saver) save(p *Pass, locked bool, rest func()) error {
 	defer p.Close()
-	began := time.Now()
+	began, isPartial := time.Now(), s.IsPartial != nil && s.IsPartial() // only now, because p may have begun late
 	s.mu.Lock()
+	if isPartial { // not recorded as a failure, which would stop writes
+		s.state.Running = false
+		s.mu.Unlock()
+		return ErrPartial
+	}
 	s.state.BeganMS, s.state.Keys = p.beganMS, 0
 	s.mu.Unlock()
 	disk, name, err := s.File()

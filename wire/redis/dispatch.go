@@ -141,13 +141,16 @@ func (s *session) isUnrestricted() bool {
 // changes. Those changes would otherwise overwrite newer writes.
 func (s *session) needsAllData(row *command.Spec) bool {
 	switch {
-	case s.follows || s.trusted || row.Name == "ping" || row.Name == "replicaof" || row.Name == "slaveof":
+	case s.follows || s.trusted || row.Name == "ping" || changesRole(row):
 		return false
 	case s.tx != nil:
 		return row.Name == "exec" && s.tx.lacks&command.Loading != 0
 	}
-	return row.Flags&command.Loading == 0
+	return row.Flags&(command.Loading|command.AllowBusy) == 0 // the changes may be waiting for SCRIPT KILL
 }
+
+// changesRole reports whether a command is REPLICAOF, which a replica runs in any state.
+func changesRole(row *command.Spec) bool { return row.Name == "replicaof" || row.Name == "slaveof" }
 
 // refusalFor returns the error if the client may not run a command now, or else "".
 func (s *session) refusalFor(row *command.Spec, args [][]byte) string {
@@ -184,7 +187,7 @@ func (s *session) refusalFor(row *command.Spec, args [][]byte) string {
 	case flags&command.Write != 0 && srv.saving.failed.Load():
 		return dump.ErrUnsaved
 	}
-	if text := s.replicaRefuses(flags); text != "" && row.Name != "replicaof" && row.Name != "slaveof" { // these end the replica role
+	if text := s.replicaRefuses(flags); text != "" && !changesRole(row) && !(row.Name == "flushall" && srv.replica.IsPartialMaster()) {
 		return text
 	}
 	if !s.resp3 && s.subs.any() && !whileSubscribed(row) {

@@ -1,10 +1,13 @@
 package redis
 
 import (
+	"io"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/pandabeardb/panda/disk/dio"
+	"github.com/pandabeardb/panda/disk/rdb"
 	"github.com/pandabeardb/panda/internal/testenv"
 	"github.com/pandabeardb/panda/wire/redis/conf"
 	"github.com/pandabeardb/panda/wire/redis/replication"
@@ -149,12 +152,116 @@ func TestInfoOfADisconnectedReplica(t *testing.T) {
 	for want, status := range map[string]replication.FollowerStatus{
 		"slave_repl_offset:0\r\nmaster_link_down_since_seconds:-1\r\n": {Offset: -1},
 		"slave_repl_offset:7\r\nmaster_link_down_since_seconds:10":     {Offset: 7, LostAt: new(time.Now().Add(-100_000 * time.Second))},
-		"\nloading:1\r\n": {Loading: true},
 	} {
 		r := newRig(t)
 		r.follow(&fakeFollower{status: status})
 		if info := r.dial().call("info", "replication", "persistence"); !strings.Contains(info, want) {
 			t.Errorf("no %q in %q", want, info)
+		}
+	}
+}
+
+func TestPartialDataIsNeverServed(t *testing.T) {
+	r, f := newRig(t), &fakeFollower{status: replication.FollowerStatus{Loading: true}}
+	r.follow(f)
+	c := r.dial()
+	wantInfo := func(want string) {
+		t.Helper()
+		if info := c.call("info", "replication", "persistence"); !strings.Contains(info, want) {
+			t.Errorf("no %q in %q", want, info)
+		}
+	}
+	wantRefusal := func() {
+		t.Helper()
+		for _, request := range []string{"get k", "dbsize", "sync", "save"} {
+			if got := c.call(strings.Fields(request)...); !strings.HasPrefix(got, "-LOADING") {
+				t.Errorf("%s: %.100q", request, got)
+			}
+		}
+		wantInfo("\nloading:1\r\n")
+	}
+	r.server.BeginLoad()
+	wantRefusal()
+	wantInfo("slave_priority:100") // a promotion would finish the load
+	f.status.Loading = false
+	wantInfo("slave_priority:0")
+	for _, master := range []string{"no one", "other 2", "no one"} {
+		c.pipeline("multi; slaveof " + master) // as Sentinel does
+		c.expect("*1 +OK", "exec")
+		wantRefusal()
+	}
+	c.expect("+OK", "flushall")
+	c.expect("+OK", "set", "k", "v")
+}
+
+func TestPartialDataIsNeverSaved(t *testing.T) {
+	r, saver := newRig(t), &rdb.Saver{}
+	saver.File = func() (dio.FS, string, error) {
+		t.Error("a dump is written")
+		return nil, "", io.ErrClosedPipe
+	}
+	r.server.env.Saver = saver
+	r.server.openSaver()
+	r.dial().expect("+OK", "config", "set", "save", "1 1")
+	r.follow(&fakeFollower{applied: make(chan struct{})})
+	r.server.BeginLoad()
+	r.dialAsMaster().expect("+OK", "set", "k", "v")
+	for range 2 { // as a replica, and during the promotion
+		r.server.saveIfDue(r.nowMS + 5000)
+		_ = saver.Start(false) // a dump that was requested just before the load
+		testenv.Await(t, "the saver", func() bool { return !saver.State().Running })
+		if r.server.SavesAtEnd() {
+			t.Error("the server saves at its end")
+		}
+		r.server.replica.End()
+	}
+	if r.server.EndLoad(); !r.server.SavesAtEnd() {
+		t.Error("the server does not save the complete data")
+	}
+}
+
+// A replica's own replicas would otherwise receive the flush and the keys one by one, and serve them.
+func TestLoadDisconnectsChainedReplicas(t *testing.T) {
+	r := newRigWith(t, 64<<20, true)
+	r.follow(&fakeFollower{status: replication.FollowerStatus{Up: true}})
+	chained := r.dial()
+	chained.send("psync", "?", "-1")
+	id := r.server.replica.Replicas.All()[0].ID
+	r.server.BeginLoad()
+	if !chained.session.(*session).Killed() {
+		t.Error("the replica stays connected")
+	}
+	chained.session.Close(0)
+	r.server.EndLoad()
+	if c, _ := r.server.replica.Replicas.Return(id, 0); c != nil {
+		t.Error("the replica may resume")
+	}
+}
+
+func TestMastersFailoverPromotesTheReplica(t *testing.T) {
+	r, f := newRigWith(t, 64<<20, true), &fakeFollower{applied: make(chan struct{}), status: replication.FollowerStatus{Up: true, MasterID: new("id")}}
+	c := r.dial()
+	c.expect("-ERR PSYNC FAILOVER can't be sent to a master.", "psync", "id", "1", "failover")
+	r.follow(f)
+	c.expect("-ERR PSYNC FAILOVER replid must match my replid.", "psync", "other", "1", "failover")
+	c.expect("", "psync", "id", "1", "failover")
+	r.dialAsMaster().expect("+OK", "set", "last", "change")
+	close(f.applied)
+	testenv.Await(t, "the end of the promotion", r.server.replica.IsSettledMaster)
+	r.resume()
+	c.expectNext("+FULLRESYNC")
+}
+
+func TestReplicaGetsADumpInItsOwnFormat(t *testing.T) {
+	for _, x := range []struct{ setting, greeting, want string }{
+		{"redis", "listening-port 1 version 9.1.0", "VALKEY080"}, {"valkey", "listening-port 1 capa rdb-channel-repl", "REDIS00"},
+		{"redis", "listening-port 0 version 9.0.0", "REDIS00"}, {"redis", "listening-port 1 version 8.1.0", "REDIS00"},
+	} {
+		c := newRigWith(t, 64<<20, true).dial()
+		c.expect("+OK", "config", "set", "panda-dump-format", x.setting)
+		c.pipeline("replconf " + x.greeting)
+		if c.send("sync"); !strings.Contains(string(c.out.Buf), x.want) {
+			t.Errorf("%v: %.30q", x, c.out.Buf)
 		}
 	}
 }

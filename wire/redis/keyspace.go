@@ -171,7 +171,11 @@ func flushAll(c *command.Call) {
 		return
 	}
 	w := of(c).worker
-	okOrFail(c, w.flush(w.server.allDatabases()))
+	err := w.flush(w.server.allDatabases())
+	if err == nil && w.server.replica.IsPartialMaster() {
+		w.server.setPartial(false)
+	}
+	okOrFail(c, err)
 }
 
 func (srv *Server) allDatabases() (all []uint16) {

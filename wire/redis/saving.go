@@ -60,7 +60,7 @@ func (srv *Server) isDumpRequired(d rdb.State) bool {
 // openSaver connects the Saver to this server's keyspace.
 func (srv *Server) openSaver() {
 	if s := srv.env.Saver; s != nil {
-		s.Keyspace = srv.dumped()
+		s.Keyspace, s.IsPartial = srv.dumped(), srv.HasPartialData
 	}
 }
 
@@ -151,6 +151,9 @@ func (s *session) CloseStaleReplica(id string) bool {
 	return id != "" && s.worker.server.closeReplicas(id)
 }
 
+// RetrySoon postpones the current request, and runs the given one in its place.
+func (s *session) RetrySoon(args [][]byte) { s.retrySoon(args) }
+
 // Number returns the value of an integer parameter.
 func (s *session) Number(name string) int64 { return s.worker.server.conf.Int(name) }
 
@@ -201,7 +204,7 @@ const dumpRetry = 5 * time.Second
 func (srv *Server) saveIfDue(nowMS int64) {
 	d := srv.dumps()
 	srv.saving.failed.Store(d.Err != nil && srv.conf.On("stop-writes-on-bgsave-error") && srv.savePoints() != "")
-	if srv.env.Saver == nil || d.Running || srv.replica.Loading() || d.Err != nil && time.Since(d.Tried) < dumpRetry {
+	if srv.env.Saver == nil || d.Running || srv.HasPartialData() || d.Err != nil && time.Since(d.Tried) < dumpRetry {
 		return
 	}
 	changes, waited := srv.changes()-d.Changes, nowMS-srv.env.StartedAtMS
@@ -215,7 +218,7 @@ func (srv *Server) saveIfDue(nowMS int64) {
 
 // SavesAtEnd reports whether the server should write a dump when it stops.
 func (srv *Server) SavesAtEnd() bool {
-	if srv.replica.Loading() { // the last dump is complete, unlike the data
+	if srv.HasPartialData() { // the last dump is complete, unlike the data
 		return false
 	}
 	end := srv.saving.atEnd.Load()
@@ -266,7 +269,7 @@ func infoPersistence(w *worker, i *infoWriter) {
 		current, total = max(0, now-d.BeganMS)/1000, t.Items
 	}
 	aof := flag(srv.conf.Shown("appendonly") == "yes")
-	i.lines("loading", flag(srv.replica.Loading()), "async_loading", 0, "current_cow_peak", 0, "current_cow_size", 0, "current_cow_size_age", 0, "current_fork_perc", "0.00",
+	i.lines("loading", flag(srv.HasPartialData()), "async_loading", 0, "current_cow_peak", 0, "current_cow_size", 0, "current_cow_size_age", 0, "current_fork_perc", "0.00",
 		"current_save_keys_processed", d.Keys, "current_save_keys_total", total, "rdb_changes_since_last_save", srv.changes()-d.Changes,
 		"rdb_bgsave_in_progress", flag(d.Running), "rdb_last_save_time", srv.lastSave(), "rdb_last_bgsave_status", status, "rdb_last_bgsave_time_sec", took,
 		"rdb_current_bgsave_time_sec", current, "rdb_saves", d.Count, "rdb_last_cow_size", 0, "rdb_last_load_keys_expired", 0, "rdb_last_load_keys_loaded", 0,

@@ -57,6 +57,11 @@ type Env struct {
 	// DumpsForLog is set if the node keeps no log and loads the dump at startup.
 	DumpsForLog bool
 
+	// HasPartialData is set if the previous process ended while it loaded a master's dump.
+	HasPartialData bool
+	// KeepPartial persists HasPartialData for the next process. It may be nil.
+	KeepPartial func(isPartial bool)
+
 	// KeepFunctions persists the libraries for the next process, in the format of FUNCTION DUMP. It may be nil.
 	KeepFunctions func(dump []byte)
 	// KeepLibraryVersions persists the versions for RestoreLibraryVersions, and must not retain the map. The function may
@@ -144,10 +149,11 @@ func New(env Env) (*Server, error) {
 		_ = s.applyMemory() // this limit was valid before, so it cannot fail
 		s.knobs.mu.Unlock()
 		if setting != "" { // replicas must resync: otherwise, if the new master is one of them, both servers would be emptied
-			s.ResyncReplicas()
+			s.resyncReplicas()
 			s.unblockDemoted()
 		}
 	})
+	s.replica.SetPartial(env.HasPartialData)
 	s.replica.InCluster = s.isMember
 	if env.Cluster != nil {
 		s.replica.ClusterReplicas = env.Cluster.Replicas
@@ -186,9 +192,28 @@ func (s *Server) followConfigured() error {
 	return nil
 }
 
-// ResyncReplicas disconnects this server's replicas, and makes them start a full resynchronization. They keep their data
+// BeginLoad must be called before the Follower replaces the data with a master's dump.
+func (s *Server) BeginLoad() {
+	s.setPartial(true)
+	s.resyncReplicas()
+}
+
+// EndLoad must be called when the Follower has loaded the whole dump.
+func (s *Server) EndLoad() { s.setPartial(false) }
+
+// HasPartialData reports whether a load has begun and has not ended.
+func (s *Server) HasPartialData() bool { return s.replica.HasPartialData() }
+
+func (s *Server) setPartial(isPartial bool) {
+	if s.env.KeepPartial != nil {
+		s.env.KeepPartial(isPartial)
+	}
+	s.replica.SetPartial(isPartial)
+}
+
+// resyncReplicas disconnects this server's replicas, and makes them start a full resynchronization. They keep their data
 // until this server has a complete copy again.
-func (s *Server) ResyncReplicas() {
+func (s *Server) resyncReplicas() {
 	s.replica.Replicas.ForceFullSync()
 	s.closeReplicas("")
 }

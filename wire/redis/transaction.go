@@ -94,6 +94,9 @@ func (t *transaction) queue(srv *Server, row *command.Spec, args [][]byte, user 
 	}
 	t.scripts = t.scripts || row.Scripts
 	t.subscribes = t.subscribes || row.Subscribes
+	if changesRole(row) { // Sentinel sends it in a transaction
+		flags |= command.Loading
+	}
 	t.flags |= flags
 	t.lacks |= ^flags
 }

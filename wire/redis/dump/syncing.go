@@ -17,16 +17,17 @@ import (
 
 // Syncing holds a client's REPLCONF options and the progress of its synchronization.
 type Syncing struct {
-	functions      bool      // the client wants only the function libraries
-	dumpOnly       bool      // the client wants no changes after the dump
-	marks          bool      // the client accepts an end mark instead of a length
-	hasFieldExpiry bool      // the client has announced a version with hash field expiry
-	port           string    // the replica's listening port
-	address        string    // the replica's host, if it has announced one
-	pass           *rdb.Pass // nil: no dump is being sent
-	mark           string    // ends the dump; "": the length was sent first
-	askedMS        int64     // when the client last finished reading the available part of the dump
-	offered        int       // the bytes that the client was given at askedMS
+	functions bool      // the client wants only the function libraries
+	dumpOnly  bool      // the client wants no changes after the dump
+	marks     bool      // the client accepts an end mark instead of a length
+	isRedis8  bool      // the client has announced Redis 8
+	isValkey9 bool      // the client has announced Valkey 9 or later, as panda does
+	port      string    // the replica's listening port
+	address   string    // the replica's host, if it has announced one
+	pass      *rdb.Pass // nil: no dump is being sent
+	mark      string    // ends the dump; "": the length was sent first
+	askedMS   int64     // when the client last finished reading the available part of the dump
+	offered   int       // the bytes that the client was given at askedMS
 
 	replica *replication.Replica // nil: the client gets no changes
 	named   bool                 // the client knows the replication ID, so it can resume
@@ -64,6 +65,7 @@ type server interface {
 	Number(name string) int64 // returns an integer parameter
 	Acknowledged()            // called when a replica has acknowledged an offset
 	Replica() *replication.State
+	RetrySoon(args [][]byte)
 }
 
 func replConf(c *command.Call) {
@@ -78,7 +80,7 @@ func replConf(c *command.Call) {
 			x.port = c.Word(i + 1)
 		case c.Is(i, "capa"):
 			x.marks = x.marks || c.Is(i+1, "eof")
-			x.hasFieldExpiry = x.hasFieldExpiry || c.Is(i+1, "rdb-channel-repl") // Redis 8
+			x.isRedis8 = x.isRedis8 || c.Is(i+1, "rdb-channel-repl")
 		case c.Is(i, "ack"):
 			x.acknowledge(c, i+1)
 			return // ACK gets no reply
@@ -91,7 +93,7 @@ func replConf(c *command.Call) {
 		case c.Is(i, "version"): // sent by Valkey replicas
 			major, _, _ := strings.Cut(c.Word(i+1), ".")
 			n, _ := strconv.Atoi(major)
-			x.hasFieldExpiry = n >= 9
+			x.isValkey9 = n >= 9
 		case c.Is(i, "ip-address"):
 			x.address = c.Word(i + 1)
 		default:
@@ -132,6 +134,14 @@ func sendDump(c *command.Call) {
 		c.Error("ERR this cluster node owns only a part of the keys, so its dump would be incomplete: read the keys with SCAN and DUMP")
 		return
 	}
+	if len(c.Args) > 3 && c.Is(3, "failover") {
+		if text := s.Replica().TakeOver(string(c.Args[1])); text != "" {
+			c.Error(text)
+		} else {
+			s.RetrySoon(c.Args[:3]) // the dump must include the last changes of the former master
+		}
+		return
+	}
 	if !x.dumpOnly && !x.functions && !s.Replica().Linked() { // the request may come from this server itself
 		c.Error("NOMASTERLINK Can't SYNC while not connected with my master")
 		return
@@ -142,7 +152,7 @@ func sendDump(c *command.Call) {
 	id, offset := strings.Repeat("0", markSize), int64(0)
 	if !x.dumpOnly && !x.functions {
 		if x.replica, offset = s.Follow(x.address, x.port); x.replica != nil {
-			if id = x.replica.ID; x.hasFieldExpiry {
+			if id = x.replica.ID; x.isRedis8 || x.isValkey9 {
 				x.replica.Feed.AnnounceFieldExpiry()
 			}
 		} else if x.port != "" {
@@ -154,6 +164,9 @@ func sendDump(c *command.Call) {
 		c.Simple("FULLRESYNC " + id + " " + strconv.FormatInt(offset, 10))
 	}
 	k := s.Dumped()
+	if x.isRedis8 || x.isValkey9 && x.port != "0" { // neither reads the other's expiring hash fields; panda import has no port
+		k.Valkey = func() bool { return x.isValkey9 }
+	}
 	if x.functions {
 		whole := functionsDump(&k)
 		c.BulkHeader(len(whole))

@@ -31,6 +31,7 @@
 //  1. The changes of a key are sent in the order of its slot's sequence numbers.
 //  2. Every change is either sent to the replica or covered by sending the whole key.
 //  3. A replica accepts only its master's changes, unless replica-read-only is off.
-//  4. While a replica loads its master's dump, clients get LOADING and never see partial data.
+//  4. From the start of a load until a dump is completely loaded, clients get LOADING and no dump is written. That also
+//     holds after a restart or a promotion. On a master, FLUSHALL ends that state.
 //  5. After a promotion, no client reads or writes before the server has applied all that it had received.
 package replication

@@ -24,11 +24,12 @@ type Follower interface {
 
 // FollowerStatus is the progress of a Follower.
 type FollowerStatus struct {
-	Syncing bool       // the master's dump is being transferred or loaded
-	Loading bool       // the old data is gone, and the dump is not completely loaded
-	Up      bool       // the master's changes are arriving
-	Offset  int64      // in the master's stream; -1: the server has no complete copy
-	LostAt  *time.Time // when the link last went down; nil: it has never been up
+	Syncing  bool       // the master's dump is being transferred or loaded
+	Loading  bool       // the dump is being loaded
+	Up       bool       // the master's changes are arriving
+	Offset   int64      // in the master's stream; -1: the server has no complete copy
+	LostAt   *time.Time // when the link last went down; nil: it has never been up
+	MasterID *string    // the master's replication ID; nil: it has not answered
 }
 
 // State records whether this server is a replica, and of which master.
@@ -43,6 +44,7 @@ type State struct {
 	token    string
 	changed  func(setting string) // called with the new value of replicaof
 	role     atomic.Uint32
+	partial  atomic.Bool // see HasPartialData
 
 	mu         sync.Mutex
 	host       string
@@ -55,6 +57,7 @@ const (
 	asMaster = iota
 	asReplica
 	asPromoted // a master whose follower is still applying what it has received
+	asPartial  // a master with partial data
 )
 
 // NewState returns the State of a server that is not a replica.
@@ -68,11 +71,33 @@ func (s *State) Active() bool { return s.role.Load() == asReplica }
 // IsCatchingUp reports whether the server has been promoted, but has not applied all that it has received yet.
 func (s *State) IsCatchingUp() bool { return s.role.Load() == asPromoted }
 
-// IsSettledMaster reports whether the server is neither a replica nor catching up.
+// IsSettledMaster reports whether the server is a master that has all its data.
 func (s *State) IsSettledMaster() bool { return s.role.Load() == asMaster }
 
-// Loading reports whether the server is a replica that has only a part of its master's dump.
-func (s *State) Loading() bool { return s.Active() && s.follower.Status().Loading }
+// HasPartialData reports whether the server has begun to load a master's dump and has not finished. That outlasts a
+// change of role.
+func (s *State) HasPartialData() bool { return s.partial.Load() }
+
+// IsPartialMaster reports whether the server has partial data, and no master that could complete it.
+func (s *State) IsPartialMaster() bool { return s.role.Load() == asPartial }
+
+// SetPartial sets the result of HasPartialData. It takes no lock, so the caller may hold keys.
+func (s *State) SetPartial(isPartial bool) {
+	if s.partial.Store(isPartial); isPartial {
+		s.role.CompareAndSwap(asMaster, asPartial)
+	} else {
+		s.role.CompareAndSwap(asPartial, asMaster)
+	}
+}
+
+// settle ends a promotion. The follower has ended, and the caller holds mu.
+func (s *State) settle() {
+	if s.partial.Load() {
+		s.role.CompareAndSwap(asPromoted, asPartial)
+	} else {
+		s.role.CompareAndSwap(asPromoted, asMaster)
+	}
+}
 
 // Linked reports whether the server is a master, or a replica whose link to its master is up.
 func (s *State) Linked() bool { return !s.Active() || s.follower.Status().Up }
@@ -120,7 +145,7 @@ func (s *State) End() {
 	s.promotions++
 	applied, promotion := s.follower.End(), s.promotions
 	if applied == nil {
-		s.role.Store(asMaster)
+		s.settle()
 		return
 	}
 	go func() { // ends with the follower
@@ -128,14 +153,27 @@ func (s *State) End() {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		if s.promotions == promotion {
-			s.role.CompareAndSwap(asPromoted, asMaster)
+			s.settle()
 		}
 	}()
+}
+
+// TakeOver promotes the server at the request of its master, which has run FAILOVER. It returns an error reply, or "".
+func (s *State) TakeOver(masterID string) string {
+	if !s.Active() {
+		return "ERR PSYNC FAILOVER can't be sent to a master."
+	}
+	if id := s.follower.Status().MasterID; id == nil || *id != masterID {
+		return "ERR PSYNC FAILOVER replid must match my replid."
+	}
+	s.End()
+	return ""
 }
 
 const (
 	errReadOnly = "READONLY You can't write against a read only replica."
 	errLoading  = "LOADING Redis is loading the dataset in memory"
+	errPartial  = "LOADING a full synchronization was interrupted, so the data is incomplete: run REPLICAOF with a master, or FLUSHALL"
 
 	errMasterDown = "MASTERDOWN Link with MASTER is down and replica-serve-stale-data is set to 'no'."
 )
@@ -144,11 +182,13 @@ const (
 // while the link to the master is down.
 func (s *State) Refuses(flags command.Flags, readOnly, stale bool) string {
 	switch {
+	case flags&command.Loading == 0 && s.IsPartialMaster():
+		return errPartial
 	case !s.Active():
 		return ""
 	case readOnly && flags&command.Write != 0:
 		return errReadOnly
-	case flags&command.Loading == 0 && s.follower.Status().Loading:
+	case flags&command.Loading == 0 && s.partial.Load():
 		return errLoading
 	case !stale && flags&command.Stale == 0 && !s.follower.Status().Up:
 		return errMasterDown
@@ -238,6 +278,9 @@ func (s *State) info(relay *Relay, priority, readOnly string) []any {
 			downSeconds = int(time.Since(*now.LostAt).Seconds())
 		}
 		lines = append(lines, "master_link_down_since_seconds", downSeconds)
+	}
+	if relay == nil && s.partial.Load() && !now.Loading { // Sentinel never promotes a replica with this priority
+		priority = "0"
 	}
 	return append(lines, "slave_priority", priority, "slave_read_only", strings.Count(readOnly, "yes"), "replica_announced", 1)
 }
