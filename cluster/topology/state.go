@@ -246,6 +246,9 @@ func (s *State) apply(c *delta) (*State, error) {
 	if c.Base != s.Epoch {
 		return s, ErrConflict
 	}
+	if !isTableDiff(c.Table) || !isTableDiff(c.Target) {
+		return s, fmt.Errorf("%w: %w", ErrState, route.ErrTable)
+	}
 	fields, err := fieldsOf(s)
 	if err != nil {
 		return s, err
@@ -283,9 +286,17 @@ func (s *State) ApplyDelta(b []byte) (*State, error) {
 	return s.apply(&c)
 }
 
+// isTableDiff reports whether b consists of whole rows of existing slots.
+func isTableDiff(b []byte) bool {
+	for len(b) >= slotBytes && binary.LittleEndian.Uint16(b) < route.Slots {
+		b = b[slotBytes:]
+	}
+	return len(b) == 0
+}
+
 // patchTable applies the output of diffTables.
 func patchTable(old *route.Table, epoch uint64, b []byte) *route.Table {
-	if len(b) == 0 || len(b)%slotBytes != 0 {
+	if len(b) == 0 {
 		return old
 	}
 	if old == nil {
