@@ -279,12 +279,23 @@ func (d *Dir) checkMovable(from, to string) error {
 	return errors.Join(f.Close(), d.disk.Rename(from+probe, to+probe), d.removeUnsynced(from+probe), d.removeUnsynced(to+probe))
 }
 
-// lockForDDL calls innodb.Engine.LockForDDL if t is an InnoDB table.
-func (d *Dir) lockForDDL(t *disk.Table, waitFor ...*disk.Table) (release func(), err error) {
-	if e, err := innodbOf(d); isInnoDB(t) && err == nil {
-		return e.LockForDDL(waitFor...)
+// lockForDDL keeps InnoDB's purge and foreign keys from opening tables; see innodb.Engine.LockForDDL.
+func (d *Dir) lockForDDL() (release func(), err error) {
+	e, err := innodbOf(d)
+	if err != nil {
+		return nil, err
 	}
-	return func() {}, nil
+	return e.LockForDDL()
+}
+
+// syncRedo must precede the log of an operation that recovery completes. Otherwise recovery could replace a table with a
+// copy whose commit was lost, or find undo records for a half-dropped table.
+func (d *Dir) syncRedo() error {
+	e, err := innodbOf(d)
+	if err != nil {
+		return err
+	}
+	return e.SyncLog()
 }
 
 // Replace drops the table `old` and gives its name to the table `by`, as the last step of ALTER TABLE. A crash leaves
@@ -330,6 +341,13 @@ func (d *Dir) CanReference(t, parent *disk.Table, key *disk.ForeignKey) bool {
 
 // Truncate empties a table, which must not be open. The error may be a PartlyEmptiedError.
 func (d *Dir) Truncate(t *disk.Table) error {
+	if t.RowEngine() == disk.InnoDB {
+		release, err := d.lockForDDL()
+		if err != nil {
+			return err
+		}
+		defer release()
+	}
 	if len(t.Partitions) > 0 {
 		return d.truncatePartitions(t)
 	}
@@ -337,10 +355,5 @@ func (d *Dir) Truncate(t *disk.Table) error {
 	if err != nil || engine == nil {
 		return err
 	}
-	release, err := d.lockForDDL(t)
-	if err != nil {
-		return err
-	}
-	defer release()
 	return engine.Truncate(t)
 }

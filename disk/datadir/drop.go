@@ -17,7 +17,7 @@ import (
 //	others    likewise, beginning with the data file
 //
 // The second step is the commit point.
-const droppedExtension = ".pnx"
+const droppedExtension = frm.DroppedExtension
 
 func (d *Dir) dropInnoDB(t *disk.Table) error {
 	return withDictionary(d, nil, func(e *innodb.Engine) error {

@@ -31,6 +31,9 @@ func (d *Dir) exchangeTables(old, by *disk.Table) error {
 	if err := d.disk.SyncFolder(path.Dir(by.Path)); err != nil { // Create leaves the names of a copy unsynced
 		return err
 	}
+	if err := d.syncRedo(); err != nil {
+		return err
+	}
 	stamp, err := d.ensureStamp()
 	if err != nil {
 		return err

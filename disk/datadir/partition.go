@@ -73,6 +73,14 @@ func (d *Dir) runLoggedPartitionDDL(kind, table, other string, do func() error) 
 	if err := d.checkWritable(); err != nil {
 		return err
 	}
+	if err := d.syncRedo(); err != nil {
+		return err
+	}
+	release, err := d.lockForDDL()
+	if err != nil {
+		return err
+	}
+	defer release()
 	d.ddlMu.Lock()
 	defer d.ddlMu.Unlock()
 	if d.unfinishedDDL.Load() != nil {
@@ -83,7 +91,7 @@ func (d *Dir) runLoggedPartitionDDL(kind, table, other string, do func() error) 
 		return errors.New("an earlier change of a partitioned table has now been completed; repeat the statement")
 	}
 	defer d.renewPartitionReserve()
-	err := d.logPartitionDDL(kind, table, other)
+	err = d.logPartitionDDL(kind, table, other)
 	if err != nil && d.removeUnsynced(ddlLogFile) == nil { // only its sync may have failed, and recovery would run the operation
 		return errors.Join(err, d.disk.SyncFolder("."))
 	}

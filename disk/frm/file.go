@@ -37,18 +37,30 @@ func ReadFile(folder dio.FS, name string) ([]byte, error) {
 // ReadTable reads the definition of the table at path, and derives its schema and name from the path. If the error is
 // ErrChecksum, it still returns the definition.
 func ReadTable(folder dio.FS, path string) (*disk.Table, error) {
-	data, err := ReadFile(folder, path+".frm")
+	return readTable(folder, path, ".frm")
+}
+
+// DroppedExtension is the extension of a .frm file that DROP TABLE has set aside.
+const DroppedExtension = ".pnx"
+
+// ReadDropped is ReadTable for a table whose DROP TABLE has begun.
+func ReadDropped(folder dio.FS, path string) (*disk.Table, error) {
+	return readTable(folder, path, DroppedExtension)
+}
+
+func readTable(folder dio.FS, path, extension string) (*disk.Table, error) {
+	data, err := ReadFile(folder, path+extension)
 	if err != nil {
 		return nil, err
 	}
 	t, err := Parse(data)
 	if err != nil {
-		return nil, fmt.Errorf("%s.frm: %w", path, err)
+		return nil, fmt.Errorf("%s%s: %w", path, extension, err)
 	}
 	schema, name, _ := strings.Cut(path, "/")
 	t.Schema, t.Name, t.Path = collation.TableName(schema), collation.TableName(name), path
 	if !matchesChecksum(data) {
-		return t, fmt.Errorf("%s.frm: %w", path, ErrChecksum)
+		return t, fmt.Errorf("%s%s: %w", path, extension, ErrChecksum)
 	}
 	return t, nil
 }

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"io/fs"
 	"maps"
 	"path"
 	"slices"
@@ -104,11 +105,23 @@ func (f *foreignKeyMap) relatedTable(e *Engine, path string) (*tableState, error
 	return ts, err
 }
 
-// relatedTable returns the state of a table that a foreign key names.
-func (e *Engine) relatedTable(path string) (*tableState, error) { return e.loadState(path, path) }
+// readDefinition returns the definition of a table or a partition that is in the dictionary.
+func (e *Engine) readDefinition(path string) (*disk.Table, error) {
+	table, _, isPartition := strings.Cut(path, "#P#")
+	t, err := frm.ReadTable(e.disk, table)
+	if errors.Is(err, fs.ErrNotExist) { // recovery undoes an interrupted DROP TABLE only after its rollbacks
+		if dropped, failed := frm.ReadDropped(e.disk, table); !errors.Is(failed, fs.ErrNotExist) {
+			t, err = dropped, failed
+		}
+	}
+	if err == nil && isPartition {
+		t.Path, t.Engine, t.Partitions = path, "InnoDB", nil
+	}
+	return t, err
+}
 
-// loadState returns the state of a table or partition, or nil if there is none. `defined` is the path of its .frm file.
-func (e *Engine) loadState(path, defined string) (*tableState, error) {
+// relatedTable returns the state of a table or a partition that a foreign key or an undo record names, or nil if there is none.
+func (e *Engine) relatedTable(path string) (*tableState, error) {
 	e.mu.Lock()
 	ts := e.states[path]
 	e.mu.Unlock()
@@ -121,12 +134,9 @@ func (e *Engine) loadState(path, defined string) (*tableState, error) {
 	if entry == nil {
 		return nil, nil
 	}
-	t, err := frm.ReadTable(e.disk, defined)
+	t, err := e.readDefinition(path)
 	if err != nil {
 		return nil, err
-	}
-	if path != defined {
-		t.Path, t.Engine, t.Partitions = path, "InnoDB", nil
 	}
 	opened, err := e.Open(t)
 	if err != nil {

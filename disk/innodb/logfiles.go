@@ -84,18 +84,27 @@ func checkSkippedSpaces(folder dio.FS, names []string, skipped []uint32) error {
 		if !slices.Contains(skipped, entry.space) {
 			continue
 		}
-		table, _, _ := strings.Cut(name, "#P#")
-		if f, err := folder.Open(table+".frm", dio.ReadOnly); err == nil {
-			f.Close()
-			return fmt.Errorf("%s.ibd is missing or damaged, and the redo log has changes for it; put back the latest version of the file, or remove %s.frm to give up the table", name, table)
-		} else if !errors.Is(err, fs.ErrNotExist) {
+		if err := checkGivenUp(folder, name, "the redo log has changes for"); err != nil {
 			return err
-		}
-		if database := path.Dir(table); isUnmounted(folder, database) {
-			return fmt.Errorf("%s is empty or a link to nothing, and the redo log has changes for %s; mount its disk, or remove %[1]s to give up the database", database, table)
 		}
 	}
 	return err
+}
+
+// checkGivenUp fails unless the operator has removed the .frm file of a table or a partition that recovery cannot open.
+// `need` says why recovery needs it.
+func checkGivenUp(folder dio.FS, name, need string) error {
+	table, _, _ := strings.Cut(name, "#P#")
+	if f, err := folder.Open(table+".frm", dio.ReadOnly); err == nil {
+		f.Close()
+		return fmt.Errorf("%s.ibd is missing or damaged, and %s it; put back the latest version of the file, or remove %s.frm to give up the table", name, need, table)
+	} else if !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	if database := path.Dir(table); isUnmounted(folder, database) {
+		return fmt.Errorf("%s is empty or a link to nothing, and %s %s; mount its disk, or remove %[1]s to give up the database", database, need, table)
+	}
+	return nil
 }
 
 // isUnmounted reports whether a database's folder looks as it does while its disk is absent: it is a dangling link, or

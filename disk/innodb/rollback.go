@@ -10,6 +10,7 @@ import (
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/collation"
+	"github.com/pandabeardb/panda/disk/dio"
 	"github.com/pandabeardb/panda/disk/innodb/mvcc"
 	"github.com/pandabeardb/panda/disk/innodb/page"
 	"github.com/pandabeardb/panda/disk/innodb/undo"
@@ -71,26 +72,40 @@ func (e *Engine) rollBackRecovered() error {
 	return nil
 }
 
-// recoveredState is like stateByID, but also opens a partition. That is safe only during recovery, because DDL changes
-// the .frm file and the partitions one after the other. The partitions of an ALTER TABLE copy are about to be dropped.
+// recoveredState is like stateByID, but skips the partitions of an ALTER TABLE copy, which are about to be dropped.
 func (e *Engine) recoveredState(id uint64) (*tableState, error) {
-	at := e.pathOfID(id)
-	table, _, isPartition := strings.Cut(at, "#P#")
-	switch {
-	case !isPartition:
-		return e.stateByID(id)
-	case disk.IsAlterCopy(collation.TableName(path.Base(table))):
+	if table, _, isPartition := strings.Cut(e.pathOfID(id), "#P#"); isPartition && disk.IsAlterCopy(collation.TableName(path.Base(table))) {
 		return nil, nil
 	}
-	ts, err := e.loadState(at, table)
-	return ts.withID(id), err
+	return e.stateByID(id)
+}
+
+// checkSkippable is called for a table or a partition that lacks a file. It fails unless the operator has given up the
+// rows, because they would keep their uncommitted changes if the file came back.
+func (e *Engine) checkSkippable(name string) error {
+	const need = "recovery must undo changes in"
+	if err := checkGivenUp(e.disk, name, need); err != nil || !e.HasOwnFile(name) {
+		return err
+	}
+	f, err := e.disk.Open(name+".ibd", dio.ReadOnly)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	f.Close()
+	table, _, _ := strings.Cut(name, "#P#")
+	return fmt.Errorf("%s.frm is missing, and %s %s.ibd; put back the latest version of the .frm file, or remove the .ibd file to give up the table", table, need, name)
 }
 
 func (r *rollback) run() error {
 	for !r.done {
 		if r.wanted != 0 {
 			ts, err := r.engine.recoveredState(r.wanted)
-			if err != nil && !errors.Is(err, fs.ErrNotExist) { // like MySQL, the rollback skips a table whose file is gone
+			if errors.Is(err, fs.ErrNotExist) {
+				err = r.engine.checkSkippable(r.engine.pathOfID(r.wanted))
+			}
+			if err != nil {
 				return err
 			}
 			r.tables[r.wanted], r.wanted = ts, 0

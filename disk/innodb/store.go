@@ -180,6 +180,14 @@ func (s *store) checkLog(err error) error {
 	return err
 }
 
+// SyncLog makes all earlier commits and rollbacks durable.
+func (e *Engine) SyncLog() error {
+	if e.store == nil {
+		return nil
+	}
+	return e.store.checkLog(e.store.log.Sync())
+}
+
 // stopBackground ends purging and page cleaning in the background.
 func (s *store) stopBackground() {
 	s.history.purger.stop()

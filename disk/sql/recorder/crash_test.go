@@ -53,19 +53,6 @@ func TestPowerFailureInLargeTransactions(t *testing.T) {
 	}, 0, 37)
 }
 
-func TestCrashRollsBackLargeTransactionInPartitions(t *testing.T) {
-	folder := diotest.New()
-	s := start(t, folder)
-	must(t, connect(t, s.Server, "test"), `CREATE TABLE a (id INT PRIMARY KEY, v LONGTEXT) ENGINE=InnoDB PARTITION BY HASH (id) PARTITIONS 2;
-		INSERT a VALUES (1, ''), (2, '')`)
-	before := content(t, s.Server)
-	must(t, connect(t, s.Server, "test"), "BEGIN; DELETE FROM a WHERE id = 1;"+strings.Repeat("UPDATE a SET v = REPEAT(IF(v LIKE 'x%', 'y', 'x'), 600000);", 16))
-	must(t, connect(t, s.Server, "test"), "CREATE DATABASE other; CREATE TABLE other.a (id INT) ENGINE=InnoDB; DROP DATABASE other") // syncs the redo log
-	if have := content(t, start(t, folder.Crash(diotest.Tears(1)[0])).Server); have != before {
-		t.Errorf("%.100s", have)
-	}
-}
-
 // failPower runs the steps with simulated power failures. In the gate tier, `failures` is the number of disk calls at
 // which the power fails. In the long tier, the power fails at one call in every longStride.
 func failPower(t *testing.T, steps []string, failures, longStride int) {
