@@ -143,8 +143,8 @@ func (s *Server) BeginShutdown() { s.shuttingDown.Store(true) }
 
 // Close stops the event scheduler and closes all tables. The sessions must be closed first.
 func (s *Server) Close() error {
-	s.leaveDetached()
 	s.events.Close()
+	s.leaveDetached() // releases metadata locks, so no statement may be running
 	s.tempStorage.close()
 	var err error
 	if log := s.BinaryLog(); log != nil {

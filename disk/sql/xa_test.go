@@ -124,6 +124,27 @@ func TestPreparedBranchOutlivesTheServer(t *testing.T) {
 	g.repeat("SELECT id FROM t", "id\n1\n")
 }
 
+func TestEventCannotEmptyTheTableOfABranchAtShutdown(t *testing.T) {
+	path := t.TempDir()
+	synctest.Test(t, func(t *testing.T) {
+		h := openHouseOf(t, path, personality.MySQL84)
+		h.prepareBranch().Close()
+		h.server.RunEvents(func(string) {})
+		g := h.guest("test")
+		g.run("SET GLOBAL event_scheduler = ON", "")
+		g.run("CREATE EVENT e ON SCHEDULE AT NOW() DO TRUNCATE t", "")
+		synctest.Wait()
+		g.run("SHOW PROCESSLIST", "metadata lock")
+	})
+	h := openHouseOf(t, path, personality.MySQL84)
+	if count, err := h.server.RecoverXA(); count != 1 || err != nil {
+		t.Fatal(count, err)
+	}
+	g := h.guest("test")
+	g.run("XA COMMIT 'x'", "")
+	g.repeat("SELECT id FROM t", "id\n1\n")
+}
+
 func TestPreparedBranchCannotChangeIn55(t *testing.T) {
 	g := openHouseOf(t, t.TempDir(), personality.MySQL55).guest("test")
 	for _, statement := range []string{"CREATE TABLE t (id INT PRIMARY KEY) ENGINE=InnoDB", "XA START 'x'", "SAVEPOINT s", "INSERT t VALUES (1)", "XA END 'x'", "XA PREPARE 'x'"} {
