@@ -82,6 +82,9 @@ func open(c *Config, others *virtual.Schema, log *slog.Logger, stop func()) (m *
 	if m.dir, err = datadir.Open(c.DataDir, directory); err != nil {
 		return m, err
 	}
+	if directory.RollBackPrepared {
+		log.Warn("[mysql] tc-heuristic-recover=ROLLBACK rolls back all prepared XA transactions, at every start and upgrade; remove the option now")
+	}
 	m.dir.Audit(func(text string) { log.Warn("[mysql] " + text) })
 	m.dir.ResumeAutoIncrements(c.Counters)
 	clear(c.Counters)

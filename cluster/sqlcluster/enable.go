@@ -200,14 +200,24 @@ func (n *Node) offerTables(ctx context.Context, s *topology.State, o *Order) (no
 	if former != nil {
 		note = "MySQL continues from this node's replicas. Commits that had not reached them are lost.\n" +
 			"If this node has no replica of a shard, that shard waits until a node with a replica joins; see `panda cluster status`."
-	} else {
-		note = fmt.Sprintf("The cluster serves a copy of %s. The original is no longer used or changed.", n.server.Options().DataDir)
-		err = n.changeConsent(func(c *consent) { c.Offered = s.Cluster })
+		return note, m.ChangeMySQL(ctx, change)
 	}
+	var allowPrepare func() // a replica does not open with a prepared XA branch, and clients still use the directory
+	err = n.server.InspectOwn(func(dir *datadir.Dir, _ bool) (err error) {
+		allowPrepare, err = dir.RefusePrepare()
+		return err
+	})
 	if err != nil {
 		return "", err
 	}
-	return note, m.ChangeMySQL(ctx, change)
+	if err = n.changeConsent(func(c *consent) { c.Offered = s.Cluster }); err == nil {
+		err = m.ChangeMySQL(ctx, change)
+	}
+	if err != nil {
+		allowPrepare()
+		return "", err
+	}
+	return fmt.Sprintf("The cluster serves a copy of %s. The original is no longer used or changed.", n.server.Options().DataDir), nil
 }
 
 var errKeepsOwn = errors.New("the node goes on serving its own tables")

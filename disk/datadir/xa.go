@@ -63,4 +63,19 @@ func (d *Dir) CheckNonePrepared() error {
 	return err
 }
 
+// RefusePrepare is CheckNonePrepared for a directory that a cluster is going to copy. After a success, no transaction with
+// changes can be prepared until `allow` is called.
+func (d *Dir) RefusePrepare() (allow func(), err error) {
+	e, err := innodbOf(d)
+	if err != nil {
+		return nil, err
+	}
+	e.RefusePrepare(true)
+	if err = d.CheckNonePrepared(); err != nil {
+		e.RefusePrepare(false)
+		return nil, err
+	}
+	return func() { e.RefusePrepare(false) }, nil
+}
+
 var errPrepared = errors.New("the directory has prepared XA transactions; list them with XA RECOVER, and commit them or roll them back first")

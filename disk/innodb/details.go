@@ -4,6 +4,7 @@ import (
 	"bytes"
 
 	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/innodb/mvcc"
 	"github.com/pandabeardb/panda/disk/innodb/page"
 	"github.com/pandabeardb/panda/disk/innodb/tablespace"
 )
@@ -50,10 +51,20 @@ func (r *openTable) storedAutoIncrement(misses *tablespace.Misses) (uint64, erro
 	return 0, nil
 }
 
-// lastKeyValue returns the first field of an index's last record that is not delete-marked, or nil.
+// hasRecoveredChanges reports whether the pages have uncommitted changes that are older than the AUTO_INCREMENT counter. Only a
+// prepared transaction leaves such changes.
+func (r *openTable) hasRecoveredChanges() bool {
+	r.engine.mu.Lock()
+	defer r.engine.mu.Unlock()
+	ts := r.engine.states[r.table.Path]
+	return ts != nil && ts.counter.next.Load() == 0 && ts.HasUndoAfter(mvcc.Latest)
+}
+
+// lastKeyValue returns the first field of an index's last record, or nil. It skips delete-marked records, unless a prepared
+// transaction may bring them back.
 func (r *openTable) lastKeyValue(x *index, misses *tablespace.Misses) (value []byte, err error) {
 	t := btree{x, r.space, misses}
-	no, level := x.root, -1
+	no, level, withDeleted := x.root, -1, r.hasRecoveredChanges()
 	record := make([][]byte, x.keyFieldCount)
 	for range t.space.Pages() {
 		p, err := t.page(no, level, false)
@@ -64,7 +75,7 @@ func (r *openTable) lastKeyValue(x *index, misses *tablespace.Misses) (value []b
 		compact := page.Compact(p.Data)
 		origin, ok, err := page.First(p.Data)
 		for n := 0; ok && err == nil && n < page.Size; n++ {
-			if page.Level(p.Data) > 0 || !page.Deleted(p.Data, origin, compact) { // MySQL leaves meaningless delete marks in node pointers
+			if withDeleted || page.Level(p.Data) > 0 || !page.Deleted(p.Data, origin, compact) { // MySQL leaves meaningless delete marks in node pointers
 				found = origin
 			}
 			origin, ok, err = page.NextRecord(p.Data, origin, compact)

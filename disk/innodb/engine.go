@@ -40,6 +40,8 @@ type Engine struct {
 	unclean error
 	hasIbuf bool // the change buffer is not empty
 
+	refusesPrepare atomic.Bool // see RefusePrepare
+
 	foreignKeyCache atomic.Pointer[foreignKeyMap] // nil: must be built again
 	definitions     atomic.Uint64                 // the number of DDL commits
 

@@ -32,7 +32,10 @@ func isPiece(tableID uint64) bool { return tableID == noteTableID || tableID == 
 // transactions need too.
 const preparedMax = 400
 
-var errTooManyPrepared = fmt.Errorf("%d XA transactions are prepared already", preparedMax)
+var (
+	errTooManyPrepared = fmt.Errorf("%d XA transactions are prepared already", preparedMax)
+	errJoinsCluster    = errors.New("the tables are about to be copied to a cluster")
+)
 
 // An xaState belongs to a transaction from Prepare to its end.
 type xaState struct {
@@ -49,6 +52,8 @@ func (t *Transaction) Prepare(id disk.XID, writeNote func(io.Writer) error) (sto
 	switch t.storeUnusedValues(); {
 	case t.store.preparedCount.Add(1) > preparedMax:
 		err = errTooManyPrepared
+	case t.engine.refusesPrepare.Load():
+		err = errJoinsCluster
 	case t.ID != 0:
 		err = t.prepareInPages(writeNote)
 	default:
@@ -81,16 +86,17 @@ func (t *Transaction) prepareInPages(writeNote func(io.Writer) error) error {
 	return err
 }
 
-// prepareInMemory saves the table, the key and the newest values of each changed row.
+// prepareInMemory saves the table, the key and the new values of each change. The newest values would not suffice: a slave
+// repeats every change, so the keys of the earlier ones must stay locked too.
 func (t *Transaction) prepareInMemory(writeNote func(io.Writer) error) error {
 	w := pieceWriter{store: t.store, logs: &t.xa.saved, tableID: savedRowsTableID}
 	var encoded, lastRowID []byte
-	for _, row := range t.AppendChangedRows(nil) {
-		ts := row.EngineTable().(*tableState)
+	for _, c := range t.Unspilled() {
+		row, ts := c.Row, c.Row.EngineTable().(*tableState)
 		if ts.clustered.fields[0].column == columnRowID && string(row.Key[0]) > string(lastRowID) {
 			lastRowID = row.Key[0]
 		}
-		encoded = appendSavedValues(appendSavedValues(varbin.AppendUints(encoded[:0], ts.id), row.Key), row.Newest().Values)
+		encoded = appendSavedValues(appendSavedValues(varbin.AppendUints(encoded[:0], ts.id), row.Key), c.Version.Values)
 		if _, err := w.Write(encoded); err != nil {
 			return err
 		}
@@ -160,6 +166,9 @@ func (e *Engine) CountPrepared() int {
 	}
 	return int(e.store.preparedCount.Load())
 }
+
+// RefusePrepare makes Prepare fail, or work again. CountPrepared then includes every transaction that can still become prepared.
+func (e *Engine) RefusePrepare(refuse bool) { e.refusesPrepare.Store(refuse) }
 
 // A pieceWriter appends bytes to an insert log.
 type pieceWriter struct {

@@ -127,6 +127,22 @@ func TestPowerFailureInShutdownWithPreparedBranch(t *testing.T) {
 	}
 }
 
+// expectLocked runs statements in parallel, each of which must wait for a lock.
+func expectLocked(t *testing.T, s *server, statements ...string) {
+	t.Helper()
+	answers := make(chan string, len(statements))
+	for _, statement := range statements {
+		c := connect(t, s.Server, "test")
+		must(t, c, "SET lock_wait_timeout = 1, innodb_lock_wait_timeout = 1")
+		go func() { answers <- statement + ": " + sqltest.Run(c, statement) }()
+	}
+	for range statements {
+		if have := <-answers; !strings.Contains(have, "Lock wait timeout") {
+			t.Error(have)
+		}
+	}
+}
+
 func TestRecoveredBranchKeepsItsLocks(t *testing.T) {
 	t.Run("after a crash", func(t *testing.T) { checkRecoveredLocks(t, false) })
 	t.Run("after a shutdown", func(t *testing.T) { checkRecoveredLocks(t, true) })
@@ -151,19 +167,8 @@ func checkRecoveredLocks(t *testing.T, shutsDown bool) {
 	expectAnswer(t, c, "XA RECOVER", "7|1|1|xy")
 	expectAnswer(t, c, "XA START 'x', 'y'", "XAER_DUPID")
 	expectAnswer(t, c, "SELECT k FROM parent FORCE INDEX (k) WHERE k > 0", "k\n1\n2\n3\n")
-	var waiting []chan string
-	for _, statement := range []string{"UPDATE parent SET v = '' WHERE id = 2", "INSERT parent (k) VALUES (20)", "INSERT parent (k) VALUES (2)", "DELETE FROM parent WHERE id = 1",
-		"DELETE FROM heap", "ALTER TABLE child ADD n INT", "DROP TABLE parts", "DROP TABLE source"} {
-		other, answer := connect(t, s.Server, "test"), make(chan string, 1)
-		must(t, other, "SET lock_wait_timeout = 1, innodb_lock_wait_timeout = 1")
-		waiting = append(waiting, answer)
-		go func() { answer <- statement + ": " + sqltest.Run(other, statement) }()
-	}
-	for _, answer := range waiting {
-		if have := <-answer; !strings.Contains(have, "Lock wait timeout") {
-			t.Error(have)
-		}
-	}
+	expectLocked(t, s, "UPDATE parent SET v = '' WHERE id = 2", "INSERT parent (k) VALUES (20)", "INSERT parent (k) VALUES (2)", "DELETE FROM parent WHERE id = 1",
+		"DELETE FROM heap", "ALTER TABLE child ADD n INT", "DROP TABLE parts", "DROP TABLE source")
 	must(t, c, "SET innodb_lock_wait_timeout = 1; INSERT parent (v) VALUES ('later'); INSERT parts (v) VALUES (3); INSERT heap VALUES (0, 0); UPDATE source SET a = 8; "+commitBranch)
 	expectAnswer(t, c, commitBranch, "XAER_NOTA")
 	expectAnswer(t, c, "SELECT COUNT(*) FROM child JOIN parts", "\n3\n")
@@ -271,4 +276,80 @@ func TestUnusableBranchIsRefusedUntilRolledBack(t *testing.T) {
 		mustSucceed(t, err)
 		mustSucceed(t, errors.Join(dir.CheckNonePrepared(), dir.Close()))
 	}
+}
+
+// A slave repeats each step of the branch, so a key that the branch has used only for a while must stay locked too.
+func TestRecoveredBranchKeepsIntermediateKeys(t *testing.T) {
+	t.Parallel()
+	folder := diskWithBranchTables(t)
+	s, _ := restart(t, folder, "binlog_format", "ROW")
+	must(t, connect(t, s.Server, "test"), `XA START 'x', 'y', 7; INSERT parent (id) VALUES (5); DELETE FROM parent WHERE id = 5;
+		UPDATE parent SET k = 10 WHERE id = 1; UPDATE parent SET k = 11 WHERE id = 1; DELETE FROM parent WHERE id = 3; INSERT parent VALUES (3, 'again', 1);
+		XA END 'x', 'y', 7; XA PREPARE 'x', 'y', 7`)
+	s, _ = restart(t, afterCrash(folder), "binlog_format", "ROW")
+	expectLocked(t, s, "INSERT parent (id) VALUES (5)", "INSERT parent (id, k) VALUES (6, 10)")
+	must(t, connect(t, s.Server, "test"), commitBranch)
+	s.expectLogMatches(t)
+}
+
+func TestAutoIncrementSkipsRowsThatABranchHasDeleted(t *testing.T) {
+	folder := diskWithBranchTables(t)
+	s, _ := restart(t, folder)
+	c := connect(t, s.Server, "test")
+	must(t, c, "INSERT parts (v) VALUES (1), (2); XA START 'x', 'y', 7; DELETE FROM parent WHERE id = 3; DELETE FROM parts; XA END 'x', 'y', 7; XA PREPARE 'x', 'y', 7")
+	mustSucceed(t, s.shutDown(c))
+	s, _ = restart(t, folder)
+	c = connect(t, s.Server, "test")
+	must(t, c, "SET innodb_lock_wait_timeout = 1; INSERT parent (k) VALUES (4); INSERT parts (v) VALUES (3);"+rollBackBranch)
+	expectAnswer(t, c, "SELECT MAX(parent.id), MAX(parts.id) FROM parent, parts", "\n4|3\n")
+}
+
+func TestFullDiskLosesNoPreparedBranch(t *testing.T) {
+	folder := diskWithBranchTables(t)
+	s, _ := restart(t, folder, "binlog_format", "ROW")
+	must(t, connect(t, s.Server, "test"), "ALTER TABLE source MODIFY b LONGTEXT")
+	folder.SetSpace(1)
+	var sessions []*sql.Session
+	for {
+		c, n := connect(t, s.Server, "test"), len(sessions)
+		must(t, c, fmt.Sprintf("XA START '%d'; INSERT source VALUES (1, REPEAT('x', 900000)); XA END '%[1]d'", n))
+		if answer := sqltest.Run(c, fmt.Sprintf("XA PREPARE '%d'", n)); strings.Contains(answer, "XA_RBROLLBACK") {
+			c.Close()
+			break
+		}
+		if sessions = append(sessions, c); n > 20 {
+			t.Fatal("the disk does not fill")
+		}
+	}
+	s.BeginShutdown()
+	for _, c := range sessions {
+		c.Close()
+	}
+	s.close() // may fail
+	folder.SetSpace(0)
+	s, prepared := restart(t, folder)
+	c := connect(t, s.Server, "test")
+	if prepared != len(sessions) || prepared == 0 {
+		t.Fatalf("%d of %d branches are prepared", prepared, len(sessions))
+	}
+	for n := range prepared {
+		must(t, c, fmt.Sprintf("XA COMMIT '%d'", n))
+	}
+	expectAnswer(t, c, "SELECT COUNT(*) FROM source", fmt.Sprintf("\n%d\n", prepared+1))
+	s.expectLogMatches(t)
+}
+
+func TestDirectoryRefusesPrepare(t *testing.T) {
+	s, _ := restart(t, diskWithBranchTables(t), "binlog_format", "ROW")
+	c := connect(t, s.Server, "test")
+	allow, err := s.dir.RefusePrepare()
+	mustSucceed(t, err)
+	must(t, c, "XA START 'a'; DELETE FROM heap; XA END 'a'")
+	expectAnswer(t, c, "XA PREPARE 'a'", "XA_RBROLLBACK")
+	allow()
+	must(t, c, prepareBranch)
+	if _, err = s.dir.RefusePrepare(); err == nil {
+		t.Error("the prepared branch is overlooked")
+	}
+	must(t, c, commitBranch+"; XA START 'a'; DELETE FROM heap; XA END 'a'; XA PREPARE 'a'")
 }
