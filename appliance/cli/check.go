@@ -123,10 +123,12 @@ func (r *checkRun) checkDirectory(path string, args []string) (err error) {
 		r.noteDamage(err)
 	}
 	everything := len(args) == 0 && schema == "" && table == ""
-	var names []datadir.Name
+	var names, schemas []datadir.Name
 	switch {
 	case everything:
-		names, err = r.dir.Tables("")
+		if schemas, err = r.dir.SchemaNames(); err == nil {
+			names, err = r.dir.Tables("")
+		}
 	case table != "" && len(args) > 0:
 		err = fmt.Errorf("%w: %s is the file of a single table, so no table name can follow it", errUsage, path)
 	default:
@@ -137,11 +139,11 @@ func (r *checkRun) checkDirectory(path string, args []string) (err error) {
 			chosen, err = chooseTable(r.dir, schema, table)
 		}
 		if err == nil {
-			names = chosen.tables
+			names, schemas = chosen.tables, chosen.schemas
 		}
 	}
-	orphans, failed := r.findOrphans(schema, table, args)
-	if len(orphans) > 0 && errors.Is(err, datadir.ErrNoTables) {
+	lost, failed := r.dir.FindLosses(schemas, everything)
+	if len(lost.Orphans)+len(lost.Schemas) > 0 && errors.Is(err, datadir.ErrNoTables) {
 		err = nil
 	}
 	if err = cmp.Or(err, failed); err == nil {
@@ -160,12 +162,19 @@ func (r *checkRun) checkDirectory(path string, args []string) (err error) {
 		for _, n := range names {
 			r.checkTable(n)
 		}
-		for _, o := range orphans {
+		for _, o := range lost.Orphans {
 			r.noteDamage(o)
 			r.printProblems(o.String())
 			r.tables, r.damaged = r.tables+1, r.damaged+1
 		}
+		for _, err := range lost.Schemas {
+			r.noteDamage(err)
+		}
+		r.printProblems("databases")
 		if everything {
+			if err := r.dir.CheckSystemFiles(names); err != nil {
+				r.noteDamage(err)
+			}
 			r.checker.CheckSystem(r.noteDamage)
 			system = r.printProblems("InnoDB's system tablespace") || system
 		}
@@ -175,21 +184,14 @@ func (r *checkRun) checkDirectory(path string, args []string) (err error) {
 		return fmt.Errorf("%d of %d tables are damaged; --repair rebuilds MyISAM tables, and `panda export --force` saves the readable rows of any table", r.damaged, r.tables)
 	case system:
 		return errors.New("InnoDB's system tablespace is damaged; `panda export --force` saves the readable rows")
+	case len(lost.Schemas) > 0:
+		return errors.New("a database lacks files")
 	case r.repaired > 0:
 		r.print("%d of %d tables repaired, no damage is left", r.repaired, r.tables)
 	default:
 		r.print("%d tables, no damage", r.tables)
 	}
 	return nil
-}
-
-// findOrphans returns the tables that have data but no .frm file, in the databases that are checked as a whole.
-func (r *checkRun) findOrphans(schema, table string, args []string) ([]datadir.Orphan, error) {
-	if table != "" {
-		return nil, nil
-	}
-	all, err := r.dir.Orphans(schema)
-	return slices.DeleteFunc(all, func(o datadir.Orphan) bool { return o.Data == "" || len(args) > 0 && !slices.Contains(args, o.Schema) }), err
 }
 
 func (r *checkRun) checkTable(n datadir.Name) {

@@ -140,6 +140,9 @@ func (o *exportOptions) run(path string, args []string, stdout, stderr io.Writer
 	if o.output == "" && o.format != "sql" && len(e.tables) != 1 {
 		return fmt.Errorf("%w: %d tables: name one table, or use --output to write all of them into a folder", errUsage, len(e.tables))
 	}
+	if o.format == "sql" && slices.ContainsFunc(e.tables, func(t exportTable) bool { return dir.LacksDictionary(t.table) }) {
+		fmt.Fprintln(stderr, "panda: the InnoDB tables are exported without their foreign keys, which are in ibdata1")
+	}
 	show := e.showProgress(stderr)
 	if o.output != "" {
 		err = e.toFolder(o.output)

@@ -40,6 +40,11 @@ var exported = []string{
 	"create database `empty.db` charset latin2", "create database sys", // not a system database before 5.7
 	"create database large", "create table large.a (b longblob)", "create table large.b like large.a", "insert into large.a values (repeat('x', 2000000))",
 	"create table large.c like large.a", "insert into large.c values (repeat('x', 250000)), (repeat('y', 300000))",
+	"create table codes (c varchar(3) charset cp932, u char(2) charset ucs2, e enum('','x'), s set('','x'), m enum(0xED40) charset cp932)",
+	"insert into codes values (0xED40, 0xD83DDE00, 'bad', 1, 1), (0xFA5C, 'a', '', 0, 1)", // two codes of one character
+	"set names utf8 collate utf8_bin; create view exact as select 'a' = 'A' q; set names utf8",
+	"alter database shop charset latin2; create function older(a char(1)) returns char(20) charset utf8 deterministic return collation(a)",
+	"alter database shop charset utf8 collate utf8_polish_ci",
 	"create table `odd ``n/ame-ß` (`a b` int) engine=myisam comment 'x''y'; insert into `odd ``n/ame-ß` values (1)",
 }
 
@@ -65,6 +70,7 @@ func state(s *mysqld.Server) string {
 		name := "shop.`" + strings.ReplaceAll(string(row[0]), "`", "``") + "`"
 		fmt.Fprintf(&b, "%s\n%q\n", s.Query("show create table " + name)[0][1], s.Query("select * from "+name))
 	}
+	fmt.Fprintf(&b, "%q\n", s.Query("select hex(c), hex(u), e+0, s+0, m+0, shop.older('') from shop.codes"))
 	fmt.Fprintf(&b, "%q\n", s.Query("select trigger_name, action_statement, sql_mode, definer, collation_connection from information_schema.triggers"))
 	for _, program := range []string{"function twice", "procedure p", "procedure noted", "event e", "event latin"} {
 		row := s.Query("use shop; show create " + program)[0]
@@ -114,7 +120,7 @@ func TestExport(t *testing.T) {
 	folder := filepath.Join(t.TempDir(), "out")
 	run(0, "--output", folder)
 	files, err := filepath.Glob(filepath.Join(folder, "*.sql"))
-	if err != nil || len(files) != 26 {
+	if err != nil || len(files) != 29 {
 		t.Fatalf("%q (%v)", files, err)
 	}
 	var stderr bytes.Buffer

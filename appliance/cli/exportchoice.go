@@ -12,6 +12,8 @@ import (
 // An exportChoice lists the objects to export from a directory.
 type exportChoice struct {
 	dir     *datadir.Dir
+	all     []datadir.Name // the databases of the directory
+	unnamed bool           // the command line names no database or table
 	schemas []datadir.Name // databases that are exported whole
 	tables  []datadir.Name // the tables and views of those databases, and those named on the command line
 }
@@ -23,7 +25,7 @@ func chooseExport(dir *datadir.Dir, within string, args []string) (*exportChoice
 	if err != nil {
 		return nil, err
 	}
-	c := &exportChoice{dir: dir}
+	c := &exportChoice{dir: dir, all: all, unnamed: within == "" && len(args) == 0}
 	switch {
 	case within != "" && len(args) == 0:
 		args = []string{within}
@@ -35,7 +37,7 @@ func chooseExport(dir *datadir.Dir, within string, args []string) (*exportChoice
 		}
 	}
 	for _, arg := range args {
-		if err := c.add(all, within, arg); err != nil {
+		if err := c.add(within, arg); err != nil {
 			return nil, err
 		}
 	}
@@ -72,15 +74,15 @@ func (c *exportChoice) isWhole(schema string) bool {
 }
 
 // add resolves one argument: a database, a database.table, or a table alone. Each of these names may contain dots.
-func (c *exportChoice) add(all []datadir.Name, within, arg string) error {
+func (c *exportChoice) add(within, arg string) error {
 	if within != "" {
 		name, err := c.dir.Find(within, strings.TrimPrefix(arg, within+"."))
 		c.tables = append(c.tables, name)
 		return err
 	}
-	if i := schemaNamed(all, arg); i >= 0 {
-		if !c.isWhole(all[i].Schema) {
-			c.schemas = append(c.schemas, all[i])
+	if i := schemaNamed(c.all, arg); i >= 0 {
+		if !c.isWhole(c.all[i].Schema) {
+			c.schemas = append(c.schemas, c.all[i])
 		}
 		return nil
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/datadir"
 	"github.com/pandabeardb/panda/disk/frm"
+	"github.com/pandabeardb/panda/disk/sql/partitions"
 )
 
 // An exporter writes tables. Its methods may be called by several goroutines.
@@ -18,7 +19,7 @@ type exporter struct {
 	o      *exportOptions
 	tables []exportTable
 	parts  []exportPart // everything to write, in an order in which a server can load it
-	broken error        // definitions that could not be read
+	broken error        // definitions that are lost or could not be read
 
 	done atomic.Int64 // bytes of the tables' files
 }
@@ -35,7 +36,7 @@ type exportTable struct {
 }
 
 func newExporter(o *exportOptions, chosen *exportChoice) (*exporter, error) {
-	e := &exporter{dir: chosen.dir, o: o}
+	e := &exporter{dir: chosen.dir, o: o, broken: findLosses(chosen)}
 	var views []exportView
 	filled := map[string]bool{} // the databases that have tables or views
 	for _, name := range chosen.tables {
@@ -85,6 +86,15 @@ func newExporter(o *exportOptions, chosen *exportChoice) (*exporter, error) {
 	return e, nil
 }
 
+// findLosses returns an error if the chosen databases have data that the export cannot list.
+func findLosses(chosen *exportChoice) error {
+	lost, err := chosen.dir.FindLosses(chosen.schemas, chosen.unnamed)
+	for _, o := range lost.Orphans {
+		err = errors.Join(err, o)
+	}
+	return errors.Join(err, errors.Join(lost.Schemas...))
+}
+
 func (e *exporter) add(file string, write func(*exportStream) error) {
 	e.parts = append(e.parts, exportPart{file, write})
 }
@@ -111,7 +121,7 @@ func (e *exporter) table(out *exportStream, t *exportTable) (err error) {
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, rows.Close()) }()
+	defer func() { err = errors.Join(err, e.checkPartitions(t), rows.Close()) }()
 	var f tableFormat
 	switch e.o.format {
 	case "csv":
@@ -119,21 +129,35 @@ func (e *exporter) table(out *exportStream, t *exportTable) (err error) {
 	case "json":
 		f = newJSONFormat(t.table)
 	default:
-		s, err := e.sqlTable(out, t, rows)
-		if err != nil {
+		if f, err = e.sqlTable(out, t, rows); err != nil {
 			return err
 		}
 		defer func() { err = errors.Join(err, e.triggers(out, t.name)) }()
 		if e.definitionOnly(t) {
 			return nil
 		}
-		f = s
 	}
 	err = e.rows(out, rows, f)
 	if err == nil || errors.Is(err, datadir.ErrUnsupportedEngine) { // the error names the table
 		return err
 	}
 	return fmt.Errorf("%s: %w", t.name, err)
+}
+
+// checkPartitions fails if a table has lost a partition. Without the .par file, only the definition shows that.
+func (e *exporter) checkPartitions(t *exportTable) error {
+	if len(t.table.Partitions) == 0 {
+		return nil
+	}
+	defined, err := partitions.FromTable(t.table)
+	if err != nil {
+		return nil // the rows can be read without that clause
+	}
+	have, err := e.dir.CountParts(t.table)
+	if want := len(defined.FileSuffixes()); err == nil && have < want {
+		err = fmt.Errorf("%s: only %d of its %d partitions were found", t.name, have, want)
+	}
+	return err
 }
 
 // definitionOnly reports whether a table is exported without rows. An example is a MERGE table, whose rows belong to

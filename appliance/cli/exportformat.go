@@ -6,11 +6,13 @@ import (
 	"math"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/pandabeardb/panda/appliance/sqlshell"
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/collation"
 	"github.com/pandabeardb/panda/disk/jsondoc"
+	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
 // A tableFormat writes one table. It appends to dst, and keeps no state between rows except its own buffers.
@@ -37,7 +39,8 @@ type columnWriter struct {
 	charset *collation.Charset
 	raw     []byte
 	text    []byte
-	exact   bool // the converted text represents the value exactly
+	exact   bool // the value is valid in its character set
+	back    []byte
 }
 
 func newColumnWriters(t *disk.Table) []columnWriter {
@@ -83,6 +86,24 @@ func (w *columnWriter) value(value []byte, form disk.Form) []byte {
 	}
 	w.text, w.exact = w.charset.AppendExact(w.text[:0], w.raw)
 	return w.text
+}
+
+// survivesUTF8 reports whether a server would convert the text of the last value back to the same bytes. Character sets such
+// as cp932 have several codes for one character.
+func (w *columnWriter) survivesUTF8() bool {
+	isMember := len(w.column.Values) > 0 // it must match the definition, which is converted too
+	if !w.exact || isMember || w.column.Type == disk.TypeJSON || strings.HasPrefix(w.charset.Name(), "utf8") {
+		return w.exact
+	}
+	w.back, _ = values.ConvertCharset(w.back[:0], w.text, utf8mb4, w.column.Collation)
+	return bytes.Equal(w.back, w.raw)
+}
+
+var utf8mb4 = collation.DefaultOf("utf8mb4")
+
+// hasEmptyMember reports whether the column is an ENUM or a SET in which the empty text stands for two values.
+func (w *columnWriter) hasEmptyMember() bool {
+	return slices.ContainsFunc(w.column.Values, func(member []byte) bool { return len(member) == 0 })
 }
 
 // csvFormat writes CSV as in RFC 4180. NULL is an empty field, and an empty string is "".
@@ -227,7 +248,9 @@ func (f *sqlFormat) row(dst []byte, r *disk.Row) []byte {
 			dst = strconv.AppendUint(dst, disk.FormIndex.Uint(text), 10)
 		case w.kind == kindBytes && len(text) > 0:
 			dst = sqlshell.AppendHex(dst, text)
-		case w.kind == kindText && !w.exact: // preserve bytes that are invalid in the column's character set
+		case len(text) == 0 && w.hasEmptyMember():
+			dst = strconv.AppendUint(dst, r.Form.Uint(value), 10)
+		case w.kind == kindText && !w.survivesUTF8():
 			dst = sqlshell.AppendHex(append(append(append(dst, '_'), w.charset.Name()...), ' '), w.raw)
 		default:
 			dst = appendSQL(dst, text)

@@ -4,12 +4,15 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"io/fs"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/collation"
 	"github.com/pandabeardb/panda/disk/datadir"
+	"github.com/pandabeardb/panda/disk/frm"
 	stored "github.com/pandabeardb/panda/disk/sql/programs"
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
@@ -20,6 +23,7 @@ type exportProgram struct {
 	create     string
 	mode       uint64
 	connection string // the collation of its literals; "": not recorded
+	schema     string // the default collation of its database when it was created, which its variables have; "": not recorded
 	zone       string // the time zone of an event
 }
 
@@ -27,7 +31,13 @@ type exportProgram struct {
 // program does: they are the names of other products, and options of SHOW CREATE TABLE and GRANT.
 const modesLeft = 1<<32 - 1 - (0x3ff00 | 1<<28)
 
+// write writes the program into the stream's current database.
 func (p *exportProgram) write(out *exportStream) error {
+	if p.schema != "" && out.collation != "" && p.schema != out.collation {
+		const alter = "ALTER DATABASE %s COLLATE %s;\n"
+		fmt.Fprintf(out, alter, frm.QuoteIdentifier(out.schema), p.schema)
+		defer fmt.Fprintf(out, alter, frm.QuoteIdentifier(out.schema), out.collation)
+	}
 	_, err := fmt.Fprintf(out, "DELIMITER ;;\n"+
 		"SET @mode = @@sql_mode, @collation = @@collation_connection, @zone = @@time_zone;;\n"+
 		"SET sql_mode = %d /*!80000 & %d */, collation_connection = '%s', time_zone = '%s';;\n"+
@@ -40,15 +50,18 @@ func (p *exportProgram) write(out *exportStream) error {
 // addPrograms adds the stored programs of the databases that are exported whole. The server keeps those programs in its
 // system tables.
 func (e *exporter) addPrograms(chosen *exportChoice) error {
+	if len(chosen.schemas) == 0 {
+		return nil
+	}
 	add := func(schema, file, create string, c *stored.Attributes, zone string) {
-		i := schemaNamed(chosen.schemas, schema)
-		if i < 0 {
+		i := schemaNamed(chosen.all, schema)
+		if i < 0 || !chosen.isWhole(chosen.all[i].Schema) {
 			return
 		}
-		_, connection, _ := c.Collations()
-		p := exportProgram{create: create, mode: uint64(c.Mode), connection: connection, zone: zone}
+		_, connection, ofSchema := c.Collations()
+		p := exportProgram{create: create, mode: uint64(c.Mode), connection: connection, schema: ofSchema, zone: zone}
 		e.add(schema+"."+file, func(out *exportStream) error {
-			if err := e.use(out, chosen.schemas[i]); err != nil {
+			if err := e.use(out, chosen.all[i]); err != nil {
 				return err
 			}
 			out.WriteByte('\n')
@@ -71,8 +84,13 @@ func (e *exporter) eachKept(query string, do func(row []values.Value)) (err erro
 	columns, from, _ := strings.Cut(strings.TrimPrefix(query, "SELECT "), " FROM mysql.")
 	name := datadir.Name{Schema: "mysql", Table: from, Path: "mysql/" + from}
 	t, err := e.dir.Definition(name)
+	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) {
+		if isOrphan, _ := e.dir.IsOrphan(name); !isOrphan {
+			return nil // the folder has no system tables, or is from a server before 5.0
+		}
+	}
 	if err != nil {
-		return nil // the folder has no system tables, or is from a server before 5.0
+		return fmt.Errorf("the stored programs in %s are not exported: %w", name, err)
 	}
 	rows, err := e.dir.Open(t)
 	if err != nil {

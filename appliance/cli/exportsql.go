@@ -4,7 +4,9 @@ import (
 	"bufio"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/collation"
@@ -15,7 +17,8 @@ import (
 // An exportStream is an output file, with the current database of its statements.
 type exportStream struct {
 	*bufio.Writer
-	schema string
+	schema    string
+	collation string // the database's default; "": unspecified
 }
 
 // stream starts a file with SET statements, so that the exported SQL has the same meaning as on the old server.
@@ -42,11 +45,12 @@ func (e *exporter) use(out *exportStream, name datadir.Name) error {
 	if err != nil {
 		return err
 	}
-	out.schema = name.Schema
+	out.schema, out.collation = name.Schema, ""
 	quoted := frm.Identifier(nil, name.Schema)
 	fmt.Fprintf(out, "\nCREATE DATABASE IF NOT EXISTS %s", quoted)
 	if info, ok := collation.Lookup(id); ok {
 		fmt.Fprintf(out, " DEFAULT CHARACTER SET %s COLLATE %s", info.Charset, info.Name)
+		out.collation = info.Name
 	}
 	fmt.Fprintf(out, ";\nUSE %s;\n", quoted)
 	return nil
@@ -97,7 +101,7 @@ func (e *exporter) triggers(out *exportStream, name datadir.Name) error {
 	}
 	for _, t := range triggers {
 		charset := collation.CharsetOf(collation.DefaultOf(t.ClientCharset))
-		p := exportProgram{mode: t.SQLMode, connection: t.ConnectionCollation, create: string(charset.AppendUTF8(nil, []byte(t.Create)))}
+		p := exportProgram{mode: t.SQLMode, connection: t.ConnectionCollation, schema: t.SchemaCollation, create: string(charset.AppendUTF8(nil, []byte(t.Create)))}
 		if err = p.write(out); err != nil {
 			return err
 		}
@@ -105,13 +109,21 @@ func (e *exporter) triggers(out *exportStream, name datadir.Name) error {
 	return nil
 }
 
-// view writes a view.
+// view writes a view, with the collation of its literals. MySQL would damage the literals of a UTF-8 statement if it stored
+// them in another character set, so such a view gets the collation of the file.
 func (e *exporter) view(out *exportStream, v *exportView) error {
 	if err := e.use(out, v.name); err != nil {
 		return err
 	}
 	out.WriteByte('\n')
-	out.Write(frm.AppendCreateView(nil, v.View, v.name.Schema, v.name.Table))
+	create := frm.AppendCreateView(nil, v.View, v.name.Schema, v.name.Table)
+	info, ok := collation.Lookup(collation.ByName(v.ConnectionCollation))
+	isASCII := !slices.ContainsFunc(create, func(b byte) bool { return b >= utf8.RuneSelf })
+	if ok && (strings.HasPrefix(info.Charset, "utf8") || isASCII && info.CharMin == 1) {
+		fmt.Fprintf(out, "SET @collation = @@collation_connection, collation_connection = '%s';\n", info.Name)
+		defer out.WriteString("SET collation_connection = @collation;\n")
+	}
+	out.Write(create)
 	_, err := out.WriteString(";\n")
 	return err
 }

@@ -53,6 +53,12 @@ func (d *Dir) storedParts(t *disk.Table) (parts []*disk.Table, err error) {
 	return parts, err
 }
 
+// CountParts returns the number of partitions that Open reads, or 1 if the table is not partitioned.
+func (d *Dir) CountParts(t *disk.Table) (int, error) {
+	parts, err := d.storedParts(t)
+	return len(parts), err
+}
+
 // FileBytes returns the size of the data and index files in the directory and its databases.
 func (d *Dir) FileBytes(in func(tablePath string) bool) (total int64) {
 	schemas, _ := d.SchemaNames()
@@ -176,6 +182,9 @@ func (c *Checker) Repair(t *disk.Table) (backups []string, err error) {
 			return backups, err
 		}
 		if err := engine.Repair(part); err != nil {
+			if now, failed := os.Stat(base + ".MYD"); failed == nil && os.SameFile(now, old) { // the link would change with the table
+				return backups, errors.Join(err, os.Remove(backup))
+			}
 			return append(backups, backup), err
 		}
 		_ = keepOwner(base+myisam.SumsSuffix, old) // the server replaces the checksum file if it cannot read it

@@ -265,6 +265,9 @@ func (d *Dir) myisamBoot() uint32 {
 // serverFiles matches the files that a running server locks.
 var serverFiles = regexp.MustCompile(`(?i)^ibdata\d+$|^ib_logfile\d+$|\.ibd$`)
 
+// tableFiles matches the files that a running server keeps open for the tables that it uses.
+var tableFiles = regexp.MustCompile(`\.(MYD|MYI|ibd)$`)
+
 // lockAll locks the files that a server would lock.
 func (d *Dir) lockAll() error {
 	files, err := d.disk.List(".")
@@ -272,6 +275,13 @@ func (d *Dir) lockAll() error {
 		return err
 	}
 	for _, f := range files {
+		// A database that is a link to another disk has no ibdata1 above it, and no server locks MyISAM's files.
+		if d.singleSchema && tableFiles.MatchString(f.Name()) && isOpenForWriting(filepath.Join(d.path, f.Name())) {
+			if !d.o.Force {
+				return ErrRunning
+			}
+			d.running = ErrRunning
+		}
 		if !serverFiles.MatchString(f.Name()) {
 			continue
 		}

@@ -29,3 +29,23 @@ func lockFile(path string, exclusive bool) (*os.File, error) {
 	}
 	return nil, nil // the file system has no locks
 }
+
+// isOpenForWriting reports whether a process is known to have a file open for writing. The kernel then refuses a read
+// lease. Only the file's owner and root can ask.
+func isOpenForWriting(path string) bool {
+	f, err := os.Open(path)
+	if err != nil {
+		return false
+	}
+	defer f.Close()
+	var s unix.Statfs_t
+	if unix.Fstatfs(int(f.Fd()), &s) != nil {
+		return false
+	}
+	switch uint32(s.Type) {
+	case unix.NFS_SUPER_MAGIC, unix.CIFS_SUPER_MAGIC, unix.SMB2_SUPER_MAGIC: // these also refuse a lease on an unused file
+		return false
+	}
+	_, err = unix.FcntlInt(f.Fd(), unix.F_SETLEASE, unix.F_RDLCK)
+	return errors.Is(err, unix.EAGAIN)
+}

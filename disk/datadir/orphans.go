@@ -102,10 +102,17 @@ func (d *Dir) findUnmounted(dictionary map[string]bool) (found []error) {
 			continue
 		}
 		if files, err := d.disk.List(e.Name()); isLink && errors.Is(err, fs.ErrNotExist) || used[e.Name()] && err == nil && len(files) == 0 {
-			found = append(found, fmt.Errorf("the database %s is empty or a link to nothing; mount its disk, or remove it from the data directory", e.Name()))
+			found = append(found, unmountedError(e.Name()))
 		}
 	}
 	return found
+}
+
+// An unmountedError is the folder of a database whose disk seems to be absent.
+type unmountedError string
+
+func (e unmountedError) Error() string {
+	return fmt.Sprintf("the database %s is empty or a link to nothing; mount its disk, or remove it from the data directory", string(e))
 }
 
 // partsAt searches for the parts of one table. That takes as long as listing its database.

@@ -30,13 +30,16 @@ var (
 )
 
 // SchemaCollation returns the default collation of a table's database, or 0 if it is unspecified.
-func (d *Dir) SchemaCollation(n Name) (uint16, error) {
+func (d *Dir) SchemaCollation(n Name) (uint16, error) { return d.schemaCollation(n, d.o.Write) }
+
+// schemaCollation treats a lost or damaged file as unspecified, unless `strict` is set.
+func (d *Dir) schemaCollation(n Name, strict bool) (uint16, error) {
 	const advice = "ALTER DATABASE with the right CHARACTER SET and COLLATE replaces it"
 	name, mark := path.Join(path.Dir(n.Path), schemaFile), path.Join(path.Dir(n.Path), schemaMarkFile)
 	data, err := d.readFile(name)
 	p := probe{dir: d}
 	if errors.Is(err, fs.ErrNotExist) || err == nil && len(data) == 0 { // MySQL does not sync it, so a crash may leave it empty
-		if !d.o.Write || !p.has(mark) {
+		if !strict || !p.has(mark) {
 			return 0, p.err
 		}
 		if data = p.read(name); len(data) == 0 { // read again, in case the database has just been created
@@ -45,10 +48,10 @@ func (d *Dir) SchemaCollation(n Name) (uint16, error) {
 		err = nil
 	}
 	id := frm.ParseSchema(data)
-	if charset := onlyCharset.FindSubmatch(data); charset != nil && !(d.o.Write && p.has(mark)) {
+	if charset := onlyCharset.FindSubmatch(data); charset != nil && !(strict && p.has(mark)) {
 		return collation.DefaultOf(string(charset[1])), cmp.Or(err, p.err)
 	}
-	if len(data) > 0 && id == 0 && d.o.Write && !collationLine.Match(data) {
+	if len(data) > 0 && id == 0 && strict && !collationLine.Match(data) {
 		err = fmt.Errorf("%s is damaged; %s", name, advice)
 	}
 	return id, err
