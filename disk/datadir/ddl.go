@@ -221,6 +221,9 @@ func (d *Dir) Drop(t *disk.Table) error {
 	if isInnoDB(t) {
 		return d.dropInnoDB(t)
 	}
+	if err := d.syncRedo(); err != nil {
+		return err
+	}
 	if t.Kind() == disk.MyISAM {
 		return d.dropFiles(t, d.myisam.DropUnsynced)
 	}
@@ -288,8 +291,8 @@ func (d *Dir) lockForDDL() (release func(), err error) {
 	return e.LockForDDL()
 }
 
-// syncRedo must precede the log of an operation that recovery completes. Otherwise recovery could replace a table with a
-// copy whose commit was lost, or find undo records for a half-dropped table.
+// syncRedo must precede DDL that destroys rows or changes a .frm file, unless its commit point is in InnoDB's dictionary.
+// Otherwise a crash could lose the commit that has copied those rows, or leave undo records for a definition that is gone.
 func (d *Dir) syncRedo() error {
 	e, err := innodbOf(d)
 	if err != nil {
@@ -347,6 +350,10 @@ func (d *Dir) Truncate(t *disk.Table) error {
 			return err
 		}
 		defer release()
+	} else if t.Kind() != disk.Memory {
+		if err := d.syncRedo(); err != nil {
+			return err
+		}
 	}
 	if len(t.Partitions) > 0 {
 		return d.truncatePartitions(t)

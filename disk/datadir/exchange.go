@@ -82,7 +82,7 @@ func (p *probe) isInPlace(t *disk.Table) bool {
 // overwriteMyISAM replaces a closed MyISAM table with another one of the same database. Removing the old .frm file is the
 // commit point, so no program can read the new rows with the old definition.
 func (d *Dir) overwriteMyISAM(old, by *disk.Table) error {
-	err := errors.Join(d.myisam.CheckClosed(old), d.myisam.CheckClosed(by))
+	err := errors.Join(d.myisam.CheckClosed(old), d.myisam.CheckClosed(by), d.syncRedo())
 	if err == nil {
 		err = d.writeNamedFile(by.Path+markerExtension, []byte(moveOver+"\n"+old.Path+"\n"))
 	}

@@ -212,7 +212,10 @@ func (d *Dir) AlterInPlace(old, now *disk.Table, build IndexBuild) error {
 		return err
 	}
 	return withMarker(d, old.Path, "", []*disk.Table{old}, func(e *innodb.Engine) error {
-		err := d.writeNamedFile(old.Path+newDefinitionExtension, definition)
+		err := d.syncRedo()
+		if err == nil {
+			err = d.writeNamedFile(old.Path+newDefinitionExtension, definition)
+		}
 		if err == nil && build != nil {
 			err = e.AttachIndexes(old, build.(*innodb.IndexBuild))
 		}

@@ -567,7 +567,7 @@ func (s *Session) saveIntent() error {
 	if s.replica != nil {
 		return s.replica.setMark(&s.replica.ddlMark, in)
 	}
-	if err := s.server.addWitness(in); err != nil {
+	if err := cmp.Or(s.server.addWitness(in), s.server.syncCommits()); err != nil { // recovery may repeat the statement
 		return err
 	}
 	return log.SaveIntent(in)

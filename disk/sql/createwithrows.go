@@ -33,7 +33,7 @@ func (s schemaChange) createWithRows(d *ddl.Builder) error {
 	if s.client.replicator == nil {
 		s.txn.Begin(false)
 	}
-	return nil
+	return s.server.syncCommits() // the table is durable already
 }
 
 func (s schemaChange) insertLoggedRows(source *planner.Source) error {

@@ -374,7 +374,20 @@ func (s schemaChange) createTable(q *ast.CreateTable, parameters []values.Value,
 		}
 		return errors.Join(err, s.dropUnfinishedTable(source, q.Temporary))
 	}
+	if !q.Temporary {
+		if err := s.server.syncCommits(); err != nil { // the table is durable already
+			return err
+		}
+	}
 	return s.sendInsertResult(i, out)
+}
+
+// syncCommits makes all commits durable, whatever innodb_flush_log_at_trx_commit says.
+func (s *Server) syncCommits() error {
+	if commits := s.tables.Dir.Commits(); commits != nil && s.replica == nil { // a cluster's log has them
+		return commits.Sync()
+	}
+	return nil
 }
 
 // checkNewTable checks that creating a permanent table would overwrite no data, and that the table's incoming and

@@ -411,7 +411,10 @@ func (r *replicator) Commit(p *disk.SourcePosition, delayedSync bool) error {
 			r.session.txn.CarrySource(*p, delayedSync)
 		}
 		defer r.session.binlog.releaseWaitingGTIDs()
-		return r.session.txn.Commit()
+		if err := r.session.txn.Commit(); err != nil || p == nil || delayedSync {
+			return err
+		}
+		return r.session.server.syncCommits()
 	})
 }
 

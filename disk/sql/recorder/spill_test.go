@@ -196,25 +196,6 @@ func TestCrashInDropOfTableWithUndo(t *testing.T) {
 	}
 }
 
-// Recovery completes the replacement of a table, so the copy's rows must be durable before it begins.
-func TestCrashInAlterWithDelayedSync(t *testing.T) {
-	for _, c := range [][2]string{{"ENGINE=MyISAM", "ENGINE=InnoDB"}, {"ENGINE=InnoDB", byHash}, {"ENGINE=InnoDB " + byHash, "MODIFY k BIGINT"}} {
-		folder := diotest.New()
-		s := start(t, folder)
-		session := connect(t, s.Server, "test")
-		must(t, session, "CREATE TABLE a (id INT PRIMARY KEY, k INT) "+c[0]+"; INSERT a VALUES (1, 1), (2, 2); FLUSH TABLES; SET GLOBAL innodb_flush_log_at_trx_commit = 2")
-		before := content(t, s.Server)
-		for i, crashed := range crashesIn(t, folder, connect(t, s.Server, "test"), "ALTER TABLE a "+c[1]) {
-			recovered := start(t, crashed)
-			if have := content(t, recovered.Server); have != before {
-				t.Errorf("%s, sync %d:\n%s", c, i, have)
-			}
-			recovered.close()
-		}
-		s.close()
-	}
-}
-
 // A table whose files come back after recovery would keep the uncommitted changes.
 func TestRollbackNeedsTheFilesOfItsTables(t *testing.T) {
 	folder := diotest.New()

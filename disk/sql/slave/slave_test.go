@@ -198,6 +198,26 @@ func TestLockConflict(t *testing.T) {
 	}
 }
 
+// If DDL outlasted the position before it, the slave would repeat earlier events with the new definition.
+func TestDDLWithDelayedSync(t *testing.T) {
+	log, files := newMasterLog(1, 1000), diotest.New()
+	log.query("CREATE TABLE t (a INT) ENGINE=InnoDB")
+	log.query("INSERT INTO t VALUES (1)")
+	log.query("CREATE DEFINER=root@localhost TRIGGER g BEFORE INSERT ON t FOR EACH ROW SET NEW.a = 2")
+	log.counter[log.end] = 1
+	n := newNode(t, files, log)
+	n.run("SET GLOBAL innodb_flush_log_at_trx_commit = 2")
+	n.start()
+	if err := n.catchUp(); err != nil {
+		t.Fatal(err)
+	}
+	n = newNode(t, files.Crash(diotest.Tears(1)[0]), log)
+	n.run("START SLAVE")
+	if err := n.catchUp(); err != nil || n.run("SELECT a FROM d.t") != "1" {
+		t.Fatal(err, n.run("SELECT a FROM d.t"))
+	}
+}
+
 // TestStatementInDoubt crashes while a statement changes a MyISAM table.
 func TestStatementInDoubt(t *testing.T) {
 	log, files := newMasterLog(1, 1000), diotest.New()
