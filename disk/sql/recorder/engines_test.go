@@ -36,6 +36,7 @@ func recovered(t *testing.T, folder *diotest.FS, statement string) (tables strin
 		return err.Error(), 0
 	}
 	defer s.close()
+	s.dir.Audit(func(string) {}) // as a server does; it writes missing .TRN files
 	c := connect(t, s.Server, "test")
 	defer c.Close()
 	for _, text := range []string{"SHOW CREATE TABLE t", "SELECT DISTINCT id FROM t ORDER BY 1", "SELECT id FROM u ORDER BY 1", "SHOW CREATE TRIGGER g"} {
