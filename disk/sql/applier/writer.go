@@ -302,7 +302,8 @@ func (w *rowWriter) replace(row [][]byte, logged binlog.Bitmap) error {
 				merged[i] = old.Values[i]
 			}
 		}
-		if err = w.update(old, merged); !errors.Is(err, disk.ErrDuplicate) { // unlike a delete, an update keeps the row's children
+		err = w.update(old, merged) // unlike a delete, an update keeps the row's children
+		if err == nil || !errors.Is(err, disk.ErrDuplicate) && w.host.MySQLError(err).Code != errno.RowIsReferenced2 {
 			return err
 		}
 		if err = w.delete(old); err != nil {
