@@ -116,12 +116,7 @@ func appendConverted(dst []byte, from binlog.ColumnType, value []byte, c *disk.C
 	case disk.TypeEnum, disk.TypeSet:
 		return form.AppendInt(dst, int64(disk.FormRow.Uint(value)), c.ValueBytes(), false), nil
 	case disk.TypeString, disk.TypeVarChar, disk.TypeBlob: // the log has no character sets, so the bytes stay as they are
-		if room := capacity(binlog.TypeOf(c)); c.IsText() && !c.Type.IsBlob() {
-			value = collation.CharsetOf(c.Collation).Prefix(value, room)
-		} else {
-			value = value[:min(len(value), room)]
-		}
-		return binlog.AppendStored(dst, c, form, value), nil
+		return appendString(dst, from, value, c, form), nil
 	}
 	if !from.Type.IsInteger() || !c.Unsigned() { // the log does not record signedness either, so assume the signedness of our column
 		source.Flags |= disk.FlagSigned
@@ -135,6 +130,24 @@ func appendConverted(dst []byte, from binlog.ColumnType, value []byte, c *disk.C
 	}
 	stored, _, err := values.Store(nil, &v, &t, c, form, storeOptions)
 	return append(dst, stored...), err
+}
+
+// appendString is appendConverted for strings.
+func appendString(dst []byte, from binlog.ColumnType, value []byte, c *disk.Column, form disk.Form) []byte {
+	start, room := len(dst), capacity(binlog.TypeOf(c))
+	switch {
+	case !c.IsText():
+		value = value[:min(len(value), room)]
+	case !c.Type.IsBlob():
+		value = collation.CharsetOf(c.Collation).Prefix(value, room)
+	case len(value) > room:
+		value = value[:values.WellFormedLen(value[:room], c.Collation)]
+	}
+	dst = binlog.AppendStored(dst, c, form, value)
+	for from.Type == disk.TypeString && !c.IsText() && len(dst)-start < min(from.Length, room) { // the log omits the trailing zeros of BINARY
+		dst = append(dst, 0)
+	}
+	return dst
 }
 
 // wholeSecondsValue returns the number that 5.5 stores for a TIMESTAMP2, DATETIME2 or TIME2 that has no fraction.

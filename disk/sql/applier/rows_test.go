@@ -134,3 +134,25 @@ func FuzzRowEvents(f *testing.F) {
 		}
 	})
 }
+
+// insertInto returns a BINLOG statement that inserts a row into test.t, whose definition on the master is that of test.master.
+func insertInto(t *testing.T, s *sql.Session, row ...[]byte) string {
+	source, err := s.Find("test", "master")
+	if err != nil {
+		t.Fatal(err)
+	}
+	table, h := &disk.Table{Schema: "test", Name: "t", Columns: source.Table.Columns}, header
+	h.Type = binlog.WriteRowsEvent
+	event := binlog.AppendRow(binlog.AppendRowsHeader(nil, h, 1, binlog.RowsStatementEnd, len(row)), table, disk.FormRow, row)
+	binlog.SetSize(event)
+	return binlogStatement(format) + binlogStatement(binlog.AppendTableMap(nil, header, 1, table), event)
+}
+
+func TestConvertedStrings(t *testing.T) {
+	s := connect(t, `CREATE TABLE master (a BINARY(4), b BINARY(4), c BINARY(4), d TEXT CHARSET utf8);
+		CREATE TABLE t (a VARBINARY(9), b BLOB, c VARBINARY(3), d TINYTEXT CHARSET utf8);
+		SET GLOBAL slave_type_conversions = 'ALL_LOSSY,ALL_NON_LOSSY'`)
+	padded := []byte("a\x00\x00\x00")
+	expect(t, s, insertInto(t, s, padded, padded, padded, []byte(strings.Repeat("é", 200)))+
+		"SELECT CONCAT_WS(' ', HEX(a), HEX(b), HEX(c), LENGTH(d)) FROM t", "61000000 61000000 610000 254")
+}
