@@ -94,6 +94,7 @@ func (m *Server) openSlave(c *Config, log *slog.Logger) error {
 	if c.slave.retryCount != nil {
 		o.RetryCount = *c.slave.retryCount
 	}
+	o.Filter.CaseSensitive = v.Personality().HasCaseSensitiveTableRules() && v.Number("lower_case_table_names") == 0
 	if v.Number("lower_case_table_names") == 1 {
 		for _, list := range []*[]string{&o.Filter.DoSchemas, &o.Filter.IgnoreSchemas, &o.Filter.DoTables, &o.Filter.IgnoreTables} {
 			*list = lowerAll(*list)

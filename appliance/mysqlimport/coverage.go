@@ -35,9 +35,10 @@ func (im *importer) checkLogged(tables []*table) error {
 }
 
 // filter returns the slave's replicate-* options.
-func (s slaveStatus) filter() *applier.Filter {
+func (s slaveStatus) filter(target *server) *applier.Filter {
 	return &applier.Filter{
-		DoSchemas: splitList(s["replicate_do_db"]), IgnoreSchemas: splitList(s["replicate_ignore_db"]),
+		CaseSensitive: target.is8 && target.variables["lower_case_table_names"] == "0",
+		DoSchemas:     splitList(s["replicate_do_db"]), IgnoreSchemas: splitList(s["replicate_ignore_db"]),
 		DoTables: splitList(s["replicate_do_table"]), IgnoreTables: splitList(s["replicate_ignore_table"]),
 		WildDoTables: splitList(s["replicate_wild_do_table"]), WildIgnoreTables: splitList(s["replicate_wild_ignore_table"]),
 	}
@@ -52,7 +53,7 @@ func (im *importer) checkFilters(ctx context.Context, progress *state) error {
 	if err := im.checkDatabaseOptions(s, progress); err != nil {
 		return err
 	}
-	filter := s.filter()
+	filter := s.filter(im.target)
 	source, err := dial(ctx, "source", &im.config.Source)
 	if err != nil {
 		return err

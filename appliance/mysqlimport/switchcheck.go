@@ -121,7 +121,7 @@ func (v *verifier) compareIdle(ctx context.Context, source *server) error {
 	if err != nil {
 		return err
 	}
-	filter := status.filter()
+	filter := status.filter(v.target)
 	sc.tables = slices.DeleteFunc(sc.tables, func(t *table) bool {
 		if filter.PassesRows(t.database, t.name) {
 			return false

@@ -9,3 +9,7 @@ func (p Personality) FollowsMySQL8() bool { return p == MySQL84 }
 // ReplicatesListedDatabases reports whether CREATE, ALTER and DROP DATABASE are applied to the databases of
 // replicate-do-db, whatever the table rules say.
 func (p Personality) ReplicatesListedDatabases() bool { return p == MySQL84 }
+
+// HasCaseSensitiveTableRules reports whether replicate-do-table and its relatives follow lower_case_table_names.
+// Otherwise they always ignore case.
+func (p Personality) HasCaseSensitiveTableRules() bool { return p == MySQL84 }

@@ -15,6 +15,7 @@ type Filter struct {
 	DoTables, IgnoreTables         []string
 	WildDoTables, WildIgnoreTables []string
 	Rewrites                       [][2]string // from, to
+	CaseSensitive                  bool        // applies to the table rules; the database rules always are
 }
 
 // rewrite applies replicate-rewrite-db.
@@ -52,13 +53,13 @@ func (f *Filter) passesTables(defaultSchema string, tables ...*ast.TableName) bo
 			name = defaultSchema + name
 		}
 		switch {
-		case slices.Contains(f.DoTables, name):
+		case f.namesTable(f.DoTables, name):
 			return true
-		case slices.Contains(f.IgnoreTables, name):
+		case f.namesTable(f.IgnoreTables, name):
 			return false
-		case matchesAny(f.WildDoTables, name):
+		case f.matchesAny(f.WildDoTables, name):
 			return true
-		case matchesAny(f.WildIgnoreTables, name):
+		case f.matchesAny(f.WildIgnoreTables, name):
 			return false
 		}
 	}
@@ -68,7 +69,7 @@ func (f *Filter) passesTables(defaultSchema string, tables ...*ast.TableName) bo
 // passesSchemaDDL filters CREATE, ALTER and DROP DATABASE. The patterns for whole databases apply to these statements.
 func (f *Filter) passesSchemaDDL(schema string) bool {
 	return f.passesSchema(schema) &&
-		(matchesAny(f.WildDoTables, schema+".") || !matchesAny(f.WildIgnoreTables, schema+".") && len(f.WildDoTables) == 0)
+		(f.matchesAny(f.WildDoTables, schema+".") || !f.matchesAny(f.WildIgnoreTables, schema+".") && len(f.WildDoTables) == 0)
 }
 
 // passesStatement applies the table rules to a statement.
@@ -144,12 +145,19 @@ func fromTables(all []*ast.TableName, from ast.TableRef) []*ast.TableName {
 	return append(all, t)
 }
 
-func matchesAny(patterns []string, name string) bool {
-	return slices.ContainsFunc(patterns, func(p string) bool { return isLike([]rune(p), []rune(name)) })
+func (f *Filter) namesTable(rules []string, name string) bool {
+	return slices.ContainsFunc(rules, func(r string) bool { return r == name || !f.CaseSensitive && strings.EqualFold(r, name) })
 }
 
-// isLike is LIKE without regard to case.
-func isLike(pattern, name []rune) bool {
+func (f *Filter) matchesAny(patterns []string, name string) bool {
+	return slices.ContainsFunc(patterns, func(p string) bool { return f.isLike([]rune(p), []rune(name)) })
+}
+
+func (f *Filter) isSameLetter(a, b rune) bool {
+	return a == b || !f.CaseSensitive && unicode.ToLower(a) == unicode.ToLower(b)
+}
+
+func (f *Filter) isLike(pattern, name []rune) bool {
 	p, n, retryP, retryN := 0, 0, -1, 0
 	for n < len(name) {
 		if p < len(pattern) && pattern[p] == '%' {
@@ -162,7 +170,7 @@ func isLike(pattern, name []rune) bool {
 			p++
 		}
 		switch {
-		case p < len(pattern) && (pattern[p] == '_' && !escaped || unicode.ToLower(pattern[p]) == unicode.ToLower(name[n])):
+		case p < len(pattern) && (pattern[p] == '_' && !escaped || f.isSameLetter(pattern[p], name[n])):
 			p, n = p+1, n+1
 		case retryP < 0:
 			return false

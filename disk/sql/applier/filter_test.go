@@ -11,7 +11,7 @@ import (
 func TestIsLike(t *testing.T) {
 	check := func(pattern, name string, want bool) {
 		t.Helper()
-		if isLike([]rune(pattern), []rune(name)) != want {
+		if new(Filter).isLike([]rune(pattern), []rune(name)) != want {
 			t.Errorf("%q LIKE %q is not %v", name, pattern, want)
 		}
 	}
@@ -51,6 +51,16 @@ func TestListedDatabaseIsCreated(t *testing.T) {
 		}
 		if f.passesStatement(&ast.DropSchema{Name: "other"}, &Statement{Personality: p}) {
 			t.Errorf("%s drops another database", p)
+		}
+	}
+}
+
+func TestCaseOfTableRules(t *testing.T) {
+	for _, sensitive := range []bool{false, true} {
+		for _, f := range []Filter{{DoTables: []string{"d.orders"}}, {WildDoTables: []string{"d.ord%"}}} {
+			if f.CaseSensitive = sensitive; !f.PassesRows("d", "orders") || f.PassesRows("d", "Orders") == sensitive {
+				t.Errorf("%+v", f)
+			}
 		}
 	}
 }
