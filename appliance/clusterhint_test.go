@@ -193,11 +193,16 @@ func TestDifferentReplicasAreCopied(t *testing.T) {
 	testenv.Await(t, "equal replicas", func() bool { sum := compare(); return sum.Changing == 0 && sum.Different == 0 && sum.Equal > 8000 })
 	h := nodes[1-owner].store.Handle(0)
 	k := h.Key(0, []byte("key1"))
-	l := h.Lock(&k)
-	if it, found := l.Find(1); found == slab.Hit {
-		l.Remove(it)
-	}
-	l.Unlock()
+	removed := make(chan struct{})
+	nodes[1-owner].net.Post(0, func() { // only its loop may change the store through h
+		defer close(removed)
+		l := h.Lock(&k)
+		defer l.Unlock()
+		if it, found := l.Find(1); found == slab.Hit {
+			l.Remove(it)
+		}
+	})
+	<-removed
 	if sum := compare(); sum.Different != 1 || sum.Changing != 0 {
 		t.Errorf("%+v", sum)
 	}

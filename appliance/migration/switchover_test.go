@@ -153,9 +153,9 @@ func TestKeysAreCountedDespiteInfo(t *testing.T) {
 		t.Errorf("%d are missing: %v", p.Missing.Load(), err)
 	}
 	run(r.targetIs, "FLUSHALL")
-	p = Progress{}
-	if err := importAround(r.config(t), &p, func() { run(r.sourceClient, "SWAPDB 0 4") }); err != nil || p.Missing.Load() != 0 {
-		t.Errorf("after SWAPDB, %d are missing: %v", p.Missing.Load(), err)
+	var again Progress
+	if err := importAround(r.config(t), &again, func() { run(r.sourceClient, "SWAPDB 0 4") }); err != nil || again.Missing.Load() != 0 {
+		t.Errorf("after SWAPDB, %d are missing: %v", again.Missing.Load(), err)
 	}
 }
 
