@@ -262,7 +262,9 @@ func (c *comparison) judgeDifference(p *play, want, have outcome) verdict {
 		session++
 	}
 	switch {
-	case want[session] == tableInUse, want[session] == engineError && c.schema.hasTableLocks():
+	case want[session] == tableInUse:
+		return onlyRefused
+	case want[session] == engineError && c.schema.hasTableLocks() && strings.Contains(p.steps[len(p.steps)-1].text, " not in "):
 		return onlyRefused
 	case waitPolicy.MatchString(p.steps[len(p.steps)-1].text) && session == p.steps[len(p.steps)-1].session:
 		return c.judgeWaitPolicy(p, want[session], have[session])
