@@ -147,7 +147,7 @@ func (n *Node) listenBackups() {
 	}
 	if srv := n.redis.server; srv != nil {
 		keys.Databases, keys.Functions, keys.LoadFunctions = int(n.config.Redis.Settings.Int("databases")), srv.Functions, n.redis.loadEverywhere
-		keys.Users = srv.UserLines
+		keys.Users, keys.Loads = srv.UserLines, n.redis.countLoads
 	}
 	s := &backup.Service{Release: n.config.Version, Log: n.log, Keys: keys}
 	if n.mysql != nil {

@@ -3,6 +3,7 @@ package appliance
 import (
 	"errors"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/pandabeardb/panda/slab"
@@ -24,6 +25,7 @@ var errEnding = errors.New("the server is stopping")
 type loadGate struct {
 	mu       sync.Mutex
 	isClosed bool
+	begun    atomic.Uint64 // incremented after the data is marked as partial, and before it is removed
 }
 
 func (g *loadGate) close() {
@@ -47,7 +49,16 @@ func (p *redisPart) beginLoad() error {
 	if m := p.node.member; m != nil && m.Self() != 0 { // it has joined while the dump arrived
 		return errInCluster
 	}
-	return p.loads.pass(p.server.BeginLoad)
+	return p.loads.pass(func() {
+		p.server.BeginLoad()
+		p.loads.begun.Add(1)
+	})
+}
+
+// countLoads implements backup.Keyspace.Loads.
+func (p *redisPart) countLoads() (begun uint64, isPartial bool) {
+	begun = p.loads.begun.Load() // first, so that a load that begins now shows in isPartial or in the next count
+	return begun, p.server.HasPartialData()
 }
 
 // endLoad runs when the follower has loaded the whole dump. Without a log, a running snapshot may lack keys, and it

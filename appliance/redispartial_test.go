@@ -1,10 +1,15 @@
 package appliance
 
 import (
+	"errors"
 	"net"
 	"path/filepath"
+	"strings"
 	"testing"
+	"time"
 
+	"github.com/pandabeardb/panda/appliance/backup"
+	"github.com/pandabeardb/panda/appliance/status"
 	"github.com/pandabeardb/panda/internal/ports"
 	"github.com/pandabeardb/panda/internal/testenv"
 )
@@ -57,5 +62,42 @@ func TestJoiningEndsAnInterruptedLoad(t *testing.T) {
 	}
 	if nodes[1].redis.beginLoad() == nil {
 		t.Error("a member begins a load")
+	}
+}
+
+func TestPartialKeysAreNotBackedUp(t *testing.T) {
+	archive := filepath.Join(t.TempDir(), "archive")
+	n := startSettings(t, "persist.mode", "log", "persist.folder", t.TempDir(), "archive.folder", archive, "redis.listen", ports.Address(t))
+	n.listenBackups()
+	dial := func() (net.Conn, error) {
+		client, server := net.Pipe()
+		go n.backups.service.Load().Serve(server, true)
+		return client, nil
+	}
+	take := func() error {
+		_, err := backup.Take(t.Context(), dial, t.TempDir(), backup.Parts{Keys: true}, new(backup.Progress), func(string) {})
+		return err
+	}
+	state := func() status.Archive { return n.backups.archiveStatus()[0] }
+	isArchivedSince := func(began time.Time) func() bool {
+		return func() bool { return state().BackupMS >= began.UnixMilli() && state().Failure == "" }
+	}
+	testenv.Await(t, "the first copy", isArchivedSince(time.UnixMilli(1)))
+
+	began := time.Now()
+	if err := errors.Join(n.redis.beginLoad(), n.redis.endLoad()); err != nil {
+		t.Fatal(err)
+	}
+	testenv.Await(t, "a new copy after a short load", isArchivedSince(began))
+
+	if err := n.redis.beginLoad(); err != nil {
+		t.Fatal(err)
+	}
+	if err := take(); err == nil || !strings.Contains(err.Error(), "incomplete") {
+		t.Errorf("a backup during a load: %v", err)
+	}
+	testenv.Await(t, "the archive's failure", func() bool { return strings.Contains(state().Failure, "incomplete") })
+	if err := errors.Join(n.redis.endLoad(), take()); err != nil {
+		t.Errorf("a backup after a load: %v", err)
 	}
 }

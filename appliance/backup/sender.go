@@ -29,6 +29,8 @@ const (
 
 var errTooSlow = errors.New("the keys change faster than the backup can be written; use a faster disk, or try again at a quieter time")
 
+var errPartial = errors.New("a full synchronization with a Redis master has left the keys incomplete; try again when the node has loaded a whole dump, or pass --only tables")
+
 // A sender performs a node's part of a backup.
 type sender struct {
 	service *Service
@@ -39,6 +41,7 @@ type sender struct {
 	queue        *timedQueue  // nil if no keys were requested
 	table        *route.Table // the last routing table in which the node owned the slots
 	cacheFlushes uint32       // the store's count of cache flushes before the scan
+	loads        uint64       // the count of Keyspace.Loads before the scan
 	buffer       []byte
 	failure      error // of the scan's callbacks
 }
@@ -55,11 +58,10 @@ func (s *sender) run(ctx context.Context, in *frameReader) error {
 	defer cancel()
 	asked := awaitCut(in, cancel)
 	if len(s.request.Slots) > 0 {
-		keys := s.service.Keys
-		s.cacheFlushes = keys.Store.CacheMarkChanges()
-		s.queue = newTimedQueue()
-		keys.Stream.Follow(s.queue)
-		defer keys.Stream.Detach(s.queue)
+		if err := s.attach(); err != nil {
+			return err
+		}
+		defer s.service.Keys.Stream.Detach(s.queue)
 		if err := s.scan(ctx); err != nil {
 			return err
 		}
@@ -95,6 +97,26 @@ func (s *sender) run(ctx context.Context, in *frameReader) error {
 		}
 	}
 	return writeMessage(s.out, report{Done: true})
+}
+
+// attach begins to queue the changes of the keys. Unless it fails, the caller must detach the queue.
+func (s *sender) attach() error {
+	keys := s.service.Keys
+	loads, isPartial := keys.loads()
+	if isPartial {
+		return errPartial
+	}
+	s.loads, s.cacheFlushes, s.queue = loads, keys.Store.CacheMarkChanges(), newTimedQueue()
+	keys.Stream.Follow(s.queue)
+	return nil
+}
+
+// checkSent fails if the node no longer owns the slots, or if its keys were incomplete at any time since attach.
+func (s *sender) checkSent() error {
+	if loads, _ := s.service.Keys.loads(); loads != s.loads {
+		return errPartial
+	}
+	return s.service.checkSource(s.request.Slots)
 }
 
 // awaitCut returns a channel that is closed when the client asks for the cut. It calls the function `gone` when the
@@ -265,7 +287,7 @@ func (s *sender) awaitGroup(ctx context.Context, group record.Group) error {
 	return nil
 }
 
-// finishKeys sends the changes up to the moment's group, and checks that the node still owned the slots.
+// finishKeys sends the changes up to the moment's group, and then calls checkSent.
 func (s *sender) finishKeys(ctx context.Context, m *moment) error {
 	if s.queue == nil {
 		return nil
@@ -282,7 +304,7 @@ func (s *sender) finishKeys(ctx context.Context, m *moment) error {
 		}
 		if records == nil || group > m.group {
 			s.queue, m.Unconfirmed = nil, !s.service.refreshTable(ctx, s.request.Node)
-			return s.service.checkSource(s.request.Slots)
+			return s.checkSent()
 		}
 		if err := s.sendRecords(frameChanges, records); err != nil {
 			return err

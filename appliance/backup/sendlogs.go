@@ -78,8 +78,9 @@ func (s *sender) follow(ctx context.Context, in *frameReader) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	asked, keys := awaitCut(in, cancel), s.service.Keys
-	s.cacheFlushes, s.queue = keys.Store.CacheMarkChanges(), newTimedQueue()
-	keys.Stream.Follow(s.queue)
+	if err := s.attach(); err != nil {
+		return err
+	}
 	defer keys.Stream.Detach(s.queue)
 	states := &stateWatch{sender: s}
 	if err := s.sendCopy(ctx, states); err != nil {
@@ -138,7 +139,7 @@ func (s *sender) sendThrough(ctx context.Context, states *stateWatch) error {
 		err = s.sendOpenGroup(ctx)
 	}
 	if err == nil {
-		err = s.service.checkSource(s.request.Slots)
+		err = s.checkSent()
 	}
 	if err != nil {
 		return err

@@ -82,6 +82,9 @@ type Keyspace struct {
 	Functions     func() [][]byte
 	LoadFunctions func(ctx context.Context, texts [][]byte) error // in a cluster, on all live nodes
 	Users         func() []string                                 // the lines of an ACL file
+	// Loads returns how often the node has begun to replace its keys with a master's dump, and whether the last time is
+	// unfinished.
+	Loads func() (begun uint64, isPartial bool)
 }
 
 // A Cluster is a node's view of its cluster.
@@ -359,6 +362,13 @@ func (s *Service) describe(ctx context.Context, local bool) *description {
 	stats := k.Store.Stats()
 	d.Items, d.Bytes, d.LimitBytes, d.Empty = stats.Items, max(stats.Bytes, stats.UsedBytes-stats.IndexBytes), stats.LimitBytes, k.isEmpty()
 	return d
+}
+
+func (k *Keyspace) loads() (begun uint64, isPartial bool) {
+	if k.Loads == nil {
+		return 0, false
+	}
+	return k.Loads()
 }
 
 func (k *Keyspace) functions() [][]byte {
