@@ -64,7 +64,7 @@ var controlRoutes = []string{"POST /raft", "POST /gossip", "GET /state", "GET /c
 // memcacheCommands has a request line for each command that affects the whole node, and no line for the commands that
 // affect only memcache.
 var memcacheCommands = func() map[string]string {
-	lines := map[string]string{"verbosity": "verbosity 1", "cache_memlimit": "cache_memlimit 32", "lru": "lru temp_ttl -1",
+	lines := map[string]string{"verbosity": "verbosity 1", "cache_memlimit": "cache_memlimit 15", "lru": "lru temp_ttl -1",
 		"lru_crawler": "lru_crawler disable", "extstore": "extstore item_age 1"}
 	for _, name := range strings.Fields(`get gets gat gats bget set add replace append prepend cas delete incr decr touch mg ms md ma me mn version quit
 		stats watch flush_all slabs refresh_certs config shutdown debugtime misbehave`) { // shutdown is tested separately; the last two need memcached-debug

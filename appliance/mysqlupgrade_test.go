@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/pandabeardb/panda/appliance/config"
+	"github.com/pandabeardb/panda/internal/invariant"
 	"github.com/pandabeardb/panda/internal/ports"
 	"github.com/pandabeardb/panda/internal/testenv"
 )
@@ -255,7 +256,11 @@ func TestUpgradeKeepsMemoryTablesAndMemcacheSettings(t *testing.T) {
 		"DELETE FROM m WHERE id = 4; UPDATE seeded SET n = 2")
 	ask("USE d; CREATE TABLE unused (id SERIAL) AUTO_INCREMENT = 1000; CREATE TABLE queue (id SERIAL); CREATE TABLE parts (id SERIAL) PARTITION BY HASH (id) PARTITIONS 2; " +
 		"INSERT INTO queue VALUES (), (); INSERT INTO parts VALUES (), (), (); DELETE FROM queue; DELETE FROM parts")
-	exchangeLines(t, memcache, "cache_memlimit 100; lru temp_ttl 77; quit")
+	limitMB := 100
+	if invariant.On { // a race build cannot raise its limit
+		limitMB = 60
+	}
+	exchangeLines(t, memcache, fmt.Sprintf("cache_memlimit %d; lru temp_ttl 77; quit", limitMB))
 	next := upgradeTo(t, upgradeTo(t, r.Process.Pid))
 	defer endProcess(t, next)
 	ask("INSERT INTO d.m (v) VALUES ('new')")
@@ -271,7 +276,7 @@ func TestUpgradeKeepsMemoryTablesAndMemcacheSettings(t *testing.T) {
 		t.Errorf("a slave must empty the table before it gets the init file's rows and before it gets the preserved rows, but it gets: %s", got)
 	}
 	got := exchangeLines(t, memcache, "stats settings; quit")
-	for _, want := range []string{"maxbytes 104857600", "temporary_ttl 77"} {
+	for _, want := range []string{fmt.Sprint("maxbytes ", limitMB<<20), "temporary_ttl 77"} {
 		if !strings.Contains(got, want) {
 			t.Errorf("%q is not in %s", want, got)
 		}
