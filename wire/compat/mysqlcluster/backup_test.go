@@ -139,7 +139,7 @@ func TestArchiveContinuesAfterACancelledMove(t *testing.T) {
 	awaitArchived := func() {
 		t.Helper()
 		testenv.Await(t, "the archive", func() bool {
-			now := time.Now().Add(time.Second) // each attempt picks a new time, because the last one may lie in a gap of the archive
+			now := time.Now().Add(time.Second) // each attempt uses a new time, because the previous time may be in a gap of the archive
 			Rest(3 * time.Second)
 			return n.cluster.Command(n.Number, n.Binary, "restore", archive, "--only", "tables", "--data", filepath.Join(t.TempDir(), "d"), "--until", now.Format(time.RFC3339)).Run() == nil
 		})
