@@ -3,6 +3,7 @@ package mysqlfiles
 import (
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 )
 
@@ -280,7 +281,13 @@ func (g *generator) table(name, engine string) tableText {
 	switch g.IntN(4) {
 	case 0: // no primary key: the engine numbers the rows itself
 	case 1:
-		parts = append(parts, "id "+pick(g, "int", "bigint unsigned", "smallint unsigned")+" not null auto_increment primary key")
+		id := pick(g, "int", "bigint unsigned", "smallint unsigned")
+		// InnoDB in 5.5.9 writes one space past a VARCHAR value of full length. In utf32 that is four bytes, which overrun
+		// the row's buffer and crash the server unless the columns that follow take as many.
+		if slices.ContainsFunc(t.columns, func(c column) bool { return strings.Contains(c.kind, "utf32") }) {
+			id = strings.Replace(id, "smallint", "int", 1)
+		}
+		parts = append(parts, "id "+id+" not null auto_increment primary key")
 		t.primary = true
 	default:
 		parts = append(parts, "id int not null auto_increment", "primary key ("+g.keyParts(t.columns, "id")+")", "key (id)")
