@@ -14,6 +14,7 @@ import (
 	"github.com/pandabeardb/panda/disk/collation"
 	"github.com/pandabeardb/panda/disk/dio"
 	"github.com/pandabeardb/panda/disk/frm"
+	"github.com/pandabeardb/panda/disk/innodb"
 )
 
 // An Orphan is a table without its .frm file. No statement lists it, and a new table of that name would overwrite its
@@ -270,7 +271,7 @@ func (d *Dir) DropRemains(n Name) error {
 		}
 	}
 	d.seenOrphans.Delete(n.Path)
-	return d.removeIfExists(n.Path + ".frm")
+	return errors.Join(d.removeIfExists(n.Path+innodb.LostExtension), d.removeIfExists(n.Path+".frm"))
 }
 
 // dropPart drops a table or a partition in every engine.

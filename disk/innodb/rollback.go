@@ -84,8 +84,12 @@ func (e *Engine) recoveredState(id uint64) (*tableState, error) {
 // rows, because they would keep their uncommitted changes if the file came back.
 func (e *Engine) checkSkippable(name string) error {
 	const need = "recovery must undo changes in"
-	if err := checkGivenUp(e.disk, name, need); err != nil || !e.HasOwnFile(name) {
+	if err := checkGivenUp(e.disk, name, need); err != nil {
 		return err
+	}
+	table, _, _ := strings.Cut(name, "#P#")
+	if !e.HasOwnFile(name) {
+		return e.checkMarkedLost(table, need)
 	}
 	f, err := e.disk.Open(name+".ibd", dio.ReadOnly)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -94,8 +98,23 @@ func (e *Engine) checkSkippable(name string) error {
 		return err
 	}
 	f.Close()
-	table, _, _ := strings.Cut(name, "#P#")
 	return fmt.Errorf("%s.frm is missing, and %s %s.ibd; put back the latest version of the .frm file, or remove the .ibd file to give up the table", table, need, name)
+}
+
+// LostExtension is the extension of the file that an operator creates to give up a table in ibdata1.
+const LostExtension = ".lost"
+
+// checkMarkedLost fails unless the operator has given up a table in ibdata1, or has removed its database's folder.
+func (e *Engine) checkMarkedLost(table, need string) error {
+	files, err := e.disk.List(path.Dir(table))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err != nil || slices.ContainsFunc(files, func(f fs.FileInfo) bool { return f.Name() == path.Base(table)+LostExtension }) {
+		return err
+	}
+	return fmt.Errorf("%s.frm is missing, and %s that table; put back the latest version of the .frm file, or create the empty file %[1]s%[3]s to give up the table",
+		table, need, LostExtension)
 }
 
 func (r *rollback) run() error {

@@ -1,6 +1,7 @@
 package recorder_test
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 	"sync"
@@ -10,7 +11,9 @@ import (
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/datadir"
+	"github.com/pandabeardb/panda/disk/dio"
 	"github.com/pandabeardb/panda/disk/dio/diotest"
+	"github.com/pandabeardb/panda/disk/disktest"
 	"github.com/pandabeardb/panda/disk/sql"
 	"github.com/pandabeardb/panda/disk/sql/sqltest"
 	"github.com/pandabeardb/panda/internal/testenv"
@@ -220,6 +223,46 @@ func TestRollbackNeedsTheFilesOfItsTables(t *testing.T) {
 		if (err == nil) != (c.want == "") || err != nil && !(strings.Contains(err.Error(), c.want) && strings.Contains(err.Error(), "rolling back")) {
 			t.Errorf("without %s: %v", c.lost, err)
 		}
+	}
+}
+
+// A table in ibdata1 has no file of its own that the operator could remove to give it up.
+func TestRollbackNeedsTheDefinitionOfASharedTable(t *testing.T) {
+	write := func(folder *diotest.FS, name string) {
+		f, err := folder.Open(name, dio.Create)
+		mustSucceed(t, err)
+		_, err = f.WriteAt(disktest.Files()[name], 0)
+		mustSucceed(t, errors.Join(err, f.Close()))
+	}
+	folder := diotest.New()
+	mustSucceed(t, folder.MakeFolder("f"))
+	for name := range disktest.Files() {
+		write(folder, name)
+	}
+	s := start(t, folder)
+	defer s.close()
+	must(t, connect(t, s.Server, "test"), createFiller+"BEGIN; DELETE FROM f.nokey;"+spill)
+	must(t, connect(t, s.Server, "test"), syncRedo)
+	crashed := folder.Crash(keepAll)
+	mustSucceed(t, crashed.Remove("f/nokey.frm"))
+	if _, err := openDir(crashed); !strings.Contains(fmt.Sprint(err), "f/nokey.lost") {
+		t.Fatal(err)
+	}
+
+	givenUp := crashed.Crash(keepAll)
+	write(givenUp, "f/nokey.lost")
+	without := start(t, givenUp)
+	defer without.close()
+	must(t, connect(t, without.Server, "test"), "DROP TABLE f.nokey")
+	if _, err := givenUp.Open("f/nokey.lost", dio.ReadOnly); err == nil {
+		t.Error("DROP TABLE has left the file")
+	}
+
+	write(crashed, "f/nokey.frm")
+	recovered := start(t, crashed)
+	defer recovered.close()
+	if have := sqltest.Run(connect(t, recovered.Server, "f"), "SELECT COUNT(*) FROM nokey"); !strings.Contains(have, fmt.Sprint(len(disktest.Rows()["nokey"]))) {
+		t.Error(have)
 	}
 }
 
