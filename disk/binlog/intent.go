@@ -6,7 +6,9 @@ import (
 	"errors"
 	"io"
 	"io/fs"
+	"maps"
 	"path"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -61,6 +63,9 @@ func (l *Log) SaveIntent(in *Intent) error {
 	if err != nil {
 		return err
 	}
+	l.intentsMu.Lock()
+	l.intentFiles[in] = path.Base(in.Start.File)
+	l.intentsMu.Unlock()
 	if !in.saved {
 		in.saved, in.isKept = true, !l.usesKept.Swap(true)
 	}
@@ -68,6 +73,14 @@ func (l *Log) SaveIntent(in *Intent) error {
 		return l.writeIntentFile(keptIntent, text, ' ')
 	}
 	return l.writeIntentFile(in.Connection, text, ' ')
+}
+
+// hasIntentIn reports whether a running statement has started in a file. Without that file, recovery could not tell
+// whether the statement was logged.
+func (l *Log) hasIntentIn(name string) bool {
+	l.intentsMu.Lock()
+	defer l.intentsMu.Unlock()
+	return slices.Contains(slices.Collect(maps.Values(l.intentFiles)), name)
 }
 
 // writeIntentFile durably fills a file with a text and padding. A text that a crash has mixed with zeros is not valid JSON.
@@ -96,6 +109,9 @@ func (l *Log) writeIntentFile(number uint64, text []byte, padding byte) error {
 
 // RemoveIntent removes an intent durably, if it was saved.
 func (l *Log) RemoveIntent(in *Intent) error {
+	l.intentsMu.Lock()
+	delete(l.intentFiles, in)
+	l.intentsMu.Unlock()
 	switch {
 	case !in.saved:
 		return nil

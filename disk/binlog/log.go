@@ -28,9 +28,6 @@ type LogOptions struct {
 	Digest   string             // digest of the options that affect logged statements; at most 16 letters
 	Settings func() LogSettings // called at each use
 	Warn     func(text string)
-	// Archived keeps expired files at startup, because the archiver has not yet had a chance to protect the files that
-	// it still needs.
-	Archived bool
 
 	Personality personality.Personality
 	History     *History // nil: a new one
@@ -85,6 +82,9 @@ type Log struct {
 	lastFileID atomic.Uint32
 	lastDigest atomic.Pointer[string]
 
+	intentsMu   sync.Mutex
+	intentFiles map[*Intent]string // the file in which each saved intent starts
+
 	tablesMu    sync.RWMutex
 	tableIDs    map[string]tableID // by path
 	lastTableID uint64
@@ -135,9 +135,7 @@ func OpenLog(o LogOptions) (*Log, error) {
 	if err != nil {
 		return nil, errors.Join(err, files.Close())
 	}
-	if o.Commits.SetLog(l); !o.Archived {
-		l.purgeExpired()
-	}
+	o.Commits.SetLog(l)
 	return l, nil
 }
 
@@ -145,7 +143,7 @@ func newLog(o LogOptions, files *logfiles.Set) *Log {
 	if o.History == nil {
 		o.History = &History{}
 	}
-	return &Log{options: o, files: files, placer: placer{files: files}}
+	return &Log{options: o, files: files, placer: placer{files: files}, intentFiles: map[*Intent]string{}}
 }
 
 // Files returns the files, for reading.
@@ -423,7 +421,7 @@ func (l *Log) rotate(ifFull bool) error {
 		return l.MarkClosed(previous)
 	})
 	if err == nil {
-		l.purgeExpired()
+		l.PurgeExpired()
 	}
 	return err
 }
@@ -503,10 +501,11 @@ func (l *Log) purge(keep func(logfiles.FileInfo) bool) ([]logfiles.FileInfo, err
 	if l.sequencer != nil {
 		return l.sequencer.Purge(keep)
 	}
-	return l.files.Purge(keep)
+	return l.files.Purge(func(f logfiles.FileInfo) bool { return keep(f) || l.hasIntentIn(f.Name) })
 }
 
-func (l *Log) purgeExpired() {
+// PurgeExpired removes the files that are older than the retention. At a start it must follow ResolveIntents.
+func (l *Log) PurgeExpired() {
 	if retention := l.options.Settings().Retention; retention > 0 {
 		if _, err := l.PurgeBefore(time.Now().Add(-retention)); err != nil {
 			l.options.Warn(fmt.Sprintf("expired binary logs could not be removed: %v", err))

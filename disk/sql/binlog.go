@@ -29,7 +29,7 @@ type BinaryLogOptions struct {
 	RowEventBytes int  // binlog-row-event-max-size
 	ShowPasswords bool // show-slave-auth-info
 	Warn          func(text string)
-	Archived      bool              // as in binlog.LogOptions
+	Archived      bool              // keeps expired files at startup, when the archiver has not yet protected those that it needs
 	MemoryImages  map[string][]byte // the images that will be passed to LoadMemoryImages
 	// CountStatements is recorder.Server.CountStatements.
 	CountStatements func(n int)
@@ -66,7 +66,7 @@ func (s *Server) OpenBinaryLog(o BinaryLogOptions) error {
 	shared := &recorder.Server{Variables: g, Filter: o.Filter, Engine: g.Text("default_storage_engine"), RowEventBytes: o.RowEventBytes, Warn: o.Warn,
 		CountStatements: o.CountStatements}
 	log, err := binlog.OpenLog(binlog.LogOptions{Files: o.Files, Commits: commits, Version: s.logVersion(), Warn: o.Warn, Settings: s.binaryLogSettings,
-		Personality: s.Personality(), History: &s.master.history, Archived: o.Archived, Digest: s.replaySettings(shared).Digest()})
+		Personality: s.Personality(), History: &s.master.history, Digest: s.replaySettings(shared).Digest()})
 	if err != nil {
 		return err
 	}
@@ -75,6 +75,9 @@ func (s *Server) OpenBinaryLog(o BinaryLogOptions) error {
 	if err := s.resolveIntents(log, o.Warn); err != nil {
 		s.master.shared = nil // no stop event is written, so the next start retries the recovery
 		return errors.Join(err, log.Files().Close())
+	}
+	if !o.Archived {
+		log.PurgeExpired()
 	}
 	s.master.SemiSync.Warn = o.Warn
 	s.configureSemiSync()
