@@ -83,7 +83,7 @@ func (d masterDialer) tlsConfig(m slave.Master) (*tls.Config, error) {
 				settings.CipherSuites = append(settings.CipherSuites, suite.ID)
 			}
 		}
-	} else if settings.CipherSuites == nil {
+	} else if len(settings.CipherSuites) == 0 {
 		return nil, fmt.Errorf("none of the ciphers %s is supported", m.Cipher)
 	}
 	if m.Cert != "" || m.Key != "" {

@@ -119,6 +119,9 @@ func (s *Server) newlyPurged(value string) (gtid.Set, error) {
 
 // setPurgedGTIDs executes SET GLOBAL gtid_purged.
 func (s *Server) setPurgedGTIDs(value string) error {
+	if err := s.syncTables(); err != nil {
+		return err
+	}
 	if log := s.BinaryLog(); log != nil {
 		return log.AddPurged(func() (gtid.Set, error) { return s.newlyPurged(value) })
 	}

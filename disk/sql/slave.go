@@ -64,7 +64,9 @@ func (s slaveCommands) execReplication(q *ast.Replication) error {
 	switch {
 	case q.Action == ast.ChangeMaster:
 		level = "Warning"
-		notes, err = s.session.server.slave.ChangeMaster(settings)
+		if err = s.session.server.syncTables(); err == nil {
+			notes, err = s.session.server.slave.ChangeMaster(settings)
+		}
 	case q.Action == ast.StartSlave:
 		notes, err = s.session.server.slave.Start(threads, slave.UntilOf(settings))
 	case s.session.locks.lockedTables != nil || s.session.txn.Active() || s.session.locks.holdsGlobalReadLock(): // the SQL thread may be waiting for this session's locks
@@ -76,6 +78,15 @@ func (s slaveCommands) execReplication(q *ast.Replication) error {
 		s.session.warn(level, note)
 	}
 	return err
+}
+
+// syncTables makes the rows of InnoDB and MyISAM durable. It precedes a statement that declares how much of a master's log
+// the tables contain. A cluster's replica relies on its log instead.
+func (s *Server) syncTables() error {
+	if d, ok := s.tables.Dir.(*datadir.Dir); ok && !d.IsReplica() {
+		return cmp.Or(s.syncCommits(), d.SyncMyISAM())
+	}
+	return nil
 }
 
 // resetSlave executes the parts of RESET that concern the slave.

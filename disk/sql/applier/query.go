@@ -140,7 +140,7 @@ var interruptions = []errno.Code{errno.NetReadError, errno.NetErrorOnWrite, errn
 var alreadyDone = []errno.Code{errno.DbCreateExists, errno.DbDropExists, errno.TableExistsError, errno.BadTableError, errno.BadFieldError,
 	errno.DupFieldname, errno.DupKeyname, errno.MultiplePriKey, errno.CantDropFieldOrKey, errno.NoSuchTable, errno.FileNotFound,
 	errno.SpAlreadyExists, errno.SpDoesNotExist, errno.TrgAlreadyExists, errno.TrgDoesNotExist, errno.EventAlreadyExists, errno.EventDoesNotExist,
-	errno.CannotUser, errno.NonexistingGrant, errno.NonexistingTableGrant}
+	errno.CannotUser, errno.NonexistingGrant, errno.NonexistingTableGrant, errno.NonexistingProcGrant, errno.KeyDoesNotExists}
 
 // admit decides whether a parsed statement runs, and makes the necessary preparations if the statement cannot be rolled
 // back.
@@ -288,6 +288,8 @@ func isRepeatable(statement ast.Statement) bool {
 				return c.Key.Name == "" && !c.Key.Primary
 			case ast.AddCheck, ast.DropCheck, ast.DropConstraint:
 				return true
+			case ast.RenameKey:
+				return len(q.Specs) > 1
 			case ast.ChangeColumn, ast.RenameColumn:
 				return c.Column.Unique || len(c.Column.Checks) > 0 || len(q.Specs) > 1 && !strings.EqualFold(c.Name, c.Column.Name)
 			}

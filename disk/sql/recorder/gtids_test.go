@@ -14,6 +14,7 @@ import (
 	"github.com/pandabeardb/panda/disk/dio"
 	"github.com/pandabeardb/panda/disk/dio/diotest"
 	"github.com/pandabeardb/panda/disk/personality"
+	"github.com/pandabeardb/panda/disk/sql"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/internal/testenv"
 )
@@ -151,4 +152,27 @@ func TestExecutedRangesAreLimited(t *testing.T) {
 	expectError(t, run(c, "SET GLOBAL gtid_purged = '+"+otherUUID+":5'"), errno.CantSetGtidPurged)
 	expectError(t, run(c, "SET gtid_next = '"+otherUUID+":5'"), errno.NotSupportedYet)
 	must(t, c, "SET GLOBAL gtid_purged = '+"+otherUUID+":11-19'; SET gtid_next = '"+otherUUID+":5'")
+}
+
+// gtid_purged usually describes a dump that has just been loaded.
+func TestPurgedGTIDsSyncTheTables(t *testing.T) {
+	for _, isLogged := range []bool{false, true} {
+		folder := newerFolder(t)
+		var s *sql.Server
+		if isLogged {
+			s = start(t, folder).Server
+		} else {
+			dir, err := openDir(folder)
+			mustSucceed(t, err)
+			s, err = sql.Open(dir)
+			mustSucceed(t, err)
+		}
+		must(t, connect(t, s, "test"), `SET GLOBAL innodb_flush_log_at_trx_commit = 2; SET GLOBAL sync_binlog = 0;
+			CREATE TABLE i (a INT, b INT); CREATE TABLE m (a INT, b INT) ENGINE=MyISAM; INSERT i VALUES (1, 1); INSERT m VALUES (1, 1);
+			SET GLOBAL gtid_purged = '+`+otherUUID+":1-9'")
+		recovered := start(t, folder.Crash(diotest.Tears(1)[0]))
+		if have, want := content(t, recovered.Server), content(t, s); have != want || !recovered.ExecutedGTIDs().Contains(s.ExecutedGTIDs()) {
+			t.Errorf("logged: %t; executed: %s\n%s\nwant:\n%s", isLogged, recovered.ExecutedGTIDs(), have, want)
+		}
+	}
 }

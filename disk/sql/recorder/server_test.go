@@ -24,6 +24,9 @@ type server struct {
 	dir *datadir.Dir
 }
 
+// withAccounts is a setting that makes a server load its grant tables.
+var withAccounts = []string{"accounts", ""}
+
 // open starts a server. settings are pairs of a variable and its value.
 func open(folder *diotest.FS, settings ...string) (*server, error) {
 	return openWith(folder, nil, settings...)
@@ -40,7 +43,11 @@ func openWith(folder *diotest.FS, failed func(error), settings ...string) (*serv
 	}
 	settings = append([]string{"server_id", "1", "sync_binlog", "1", "log_bin_trust_function_creators", "1"}, settings...)
 	for i := 0; i < len(settings); i += 2 {
-		err = errors.Join(err, s.Variables().Configure(settings[i], settings[i+1]))
+		if settings[i] == withAccounts[0] {
+			err = errors.Join(err, s.OpenAccounts(false))
+		} else {
+			err = errors.Join(err, s.Variables().Configure(settings[i], settings[i+1]))
+		}
 	}
 	if err != nil {
 		return nil, err

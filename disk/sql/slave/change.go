@@ -2,6 +2,7 @@ package slave
 
 import (
 	"cmp"
+	"errors"
 	"math"
 	"path"
 	"slices"
@@ -107,17 +108,44 @@ func (s *Slave) ChangeMaster(o Settings) (warnings []*errno.Error, err error) {
 			return nil, err
 		}
 	}
+	if !o.keepsRelayLog() && !s.options.Replicated {
+		if err := s.retirePosition(&master); err != nil {
+			return nil, s.fileError(err)
+		}
+	}
 	s.update(func() {
 		s.master, s.applied, s.until = masterInfo{master, received}, at, Until{}
 		s.heartbeats, s.sql.err = 0, nil
-		if at.master.File == "" {
+		if at.master.LogPosition == (disk.LogPosition{Offset: firstOffset}) {
 			s.applied.master.Offset = 0
 		}
 	})
 	if err := s.checkpoint(); err != nil {
 		return nil, s.fileError(err)
 	}
+	if !master.SSL && o.setsTLS() {
+		warnings = append(warnings, &errno.Error{Code: errno.SlaveIgnoredSslParams, Text: "The SSL options have no effect, and the connection is not encrypted, until MASTER_SSL is 1"})
+	}
 	return warnings, s.share(Threads{})
+}
+
+// retirePosition makes master.info the only file with a position, so that one rename changes both the master and the
+// position. The relay log must be empty. A position with a group in doubt stays stored and would override the new file, so
+// a change of the address removes master.info first.
+func (s *Slave) retirePosition(next *Master) error {
+	if s.applied.master.Mark == 0 || next.Host == s.master.Host && next.Port == s.master.Port {
+		return s.removeInfo(s.options.RelayInfo)
+	}
+	if err := errors.Join(s.removeInfo(s.options.MasterInfo), s.removeInfo(s.options.RelayInfo)); err != nil {
+		return err
+	}
+	return s.clearPosition()
+}
+
+// setsTLS reports whether an option is given that needs MASTER_SSL=1.
+func (o Settings) setsTLS() bool {
+	return o.number("master_ssl_verify_server_cert") != 0 ||
+		o.text("master_ssl_ca")+o.text("master_ssl_capath")+o.text("master_ssl_cert")+o.text("master_ssl_key")+o.text("master_ssl_cipher") != ""
 }
 
 func (o Settings) keepsRelayLog() bool { return o.hasAny("relay_log_file", "relay_log_pos") }

@@ -101,6 +101,9 @@ func (m *masterInfo) parse(lines []string) error {
 	if count == masterInfoLines+1 {
 		err = errors.Join(err, json.Unmarshal([]byte(lines[min(count, len(lines))-1]), &m.LaterSettings))
 	}
+	if min(count, len(lines)) > 21 && lines[20]+lines[21] != "" {
+		err = errors.Join(err, errors.New("MASTER_SSL_CRL and MASTER_SSL_CRLPATH are not supported"))
+	}
 	if count > 17 {
 		for i, id := range strings.Fields(lines[17]) {
 			if i > 0 {
@@ -287,6 +290,8 @@ func (s *Slave) discardRelayLog() error {
 	s.mu.Lock()
 	if s.retrieved = (gtid.Accumulator{}); s.applied.master.Offset != 0 {
 		s.master.received = s.applied.master.LogPosition
+	} else if s.master.received.File != "" { // the slave began at the master's oldest file, and has applied nothing
+		s.master.received = disk.LogPosition{Offset: firstOffset}
 	}
 	s.applied.relay = disk.LogPosition{File: s.relay.files.End().File, Offset: firstOffset}
 	s.mu.Unlock()

@@ -3,6 +3,7 @@ package slave_test
 import (
 	"context"
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"log/slog"
 	"slices"
@@ -39,10 +40,15 @@ type masterLog struct {
 	logSettings []string
 	personality personality.Personality
 	poolBytes   int64
+	hasAccounts bool
+	checksums   bool
 	damage      func(i int, event []byte) []byte
 }
 
 func (m *masterLog) add(event []byte) {
+	if m.checksums {
+		event, _ = binlog.AppendPlaced(nil, event, m.end, true)
+	}
 	m.events, m.offsets = append(m.events, event), append(m.offsets, m.end)
 	m.end += uint64(len(event))
 	binlog.SetEnd(event, uint32(m.end))
@@ -154,6 +160,15 @@ func openNode(t *testing.T, files *diotest.FS, log *masterLog) (*node, error) {
 	}
 	for pair := range slices.Chunk(log.logSettings, 2) {
 		if err := n.server.Variables().Configure(pair[0], pair[1]); err != nil {
+			return nil, err
+		}
+	}
+	if log.hasAccounts {
+		isNew, err := n.dir.NeedsAccounts()
+		if err = errors.Join(err, n.server.OpenAccounts(isNew)); err == nil && isNew {
+			err = n.dir.AccountsCreated()
+		}
+		if err != nil {
 			return nil, err
 		}
 	}

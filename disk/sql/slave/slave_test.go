@@ -139,7 +139,7 @@ func TestTruncatedRelayLog(t *testing.T) {
 	log, files := newMasterLog(20, 1000), diotest.New()
 	n := newNode(t, files, log)
 	n.run("CHANGE MASTER TO MASTER_HOST='master'; START SLAVE IO_THREAD")
-	testenv.Await(n.t, "the log to be received", func() bool { return n.status("Read_Master_Log_Pos") == log.end })
+	n.awaitReceived()
 	n.run("STOP SLAVE")
 	end := n.slave.RelayFiles().End()
 	n.run("FLUSH RELAY LOGS")

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"io"
 	"os"
 	"time"
@@ -49,6 +50,10 @@ type sqlThread struct {
 	boundary disk.LogPosition // the end of the last complete group in the relay log
 	purged   string           // the files before this one have been removed
 	time     uint32           // the published Slave.eventTime
+
+	// Only with an UNTIL position: where the last event ends in the master's log, and the size of the checksum that the
+	// receiver has removed from the events.
+	previousEnd, checksumBytes uint32
 
 	untilGTIDs gtid.Set
 	begunGTIDs gtid.Accumulator // only for SQL_AFTER_GTIDS
@@ -402,11 +407,18 @@ func (t *sqlThread) countWorkers() int {
 // beginsAfterUntil reports whether an event begins a group at or after the UNTIL position. That position need not be
 // the end of an applied group, since the relay log lacks the events of ignored servers.
 func (t *sqlThread) beginsAfterUntil(h binlog.Header) bool {
-	if t.until.master.File == "" || t.applier.InGroup() || h.End < h.Size || h.Type == binlog.RotateEvent {
+	if t.until.master.File == "" || h.End < h.Size || h.Type == binlog.RotateEvent {
 		return false
 	}
 	at := t.applier.Position()
-	at.Offset = max(at.Offset, uint64(h.End-h.Size))
+	if !t.applier.InGroup() {
+		t.previousEnd = uint32(at.Offset)
+	}
+	if gap := h.End - h.Size - t.previousEnd; gap == 0 || gap == crc32.Size { // a missing event would leave a larger gap
+		t.checksumBytes = gap
+	}
+	t.previousEnd = h.End
+	at.Offset = max(at.Offset, uint64(h.End-h.Size-t.checksumBytes))
 	reached, comparable := t.until.reached(progress{t.boundary, at})
-	return reached && comparable
+	return reached && comparable && !t.applier.InGroup()
 }
