@@ -2,6 +2,7 @@ package mysqld
 
 import (
 	"cmp"
+	"fmt"
 	"log/slog"
 	"sync/atomic"
 	"time"
@@ -27,6 +28,7 @@ type Engine struct {
 	*common
 	ignoresHandshake bool // --skip-character-set-client-handshake
 	awaitsCluster    bool // see Config.OnlyCluster
+	hasRecoveredXA   bool // the start has found prepared branches
 }
 
 func newEngine(c *Config, tables *sql.Server, log *slog.Logger, stop func()) *Engine {
@@ -139,14 +141,23 @@ func (s *session) Close() {
 	s.engine.open.Add(-1)
 }
 
-// runAlone runs statements on behalf of the server itself.
+// branchWaitMax limits the lock waits of a start that has found prepared XA branches, since no client can end them yet.
+const branchWaitMax = 2 * time.Second
+
+// runAlone runs statements on behalf of the server itself, before it accepts clients.
 func (e *Engine) runAlone(text []byte) error {
 	s, err := e.Server.Connect(&sql.Client{User: "root", Host: "localhost", AccountUser: "root", AccountHost: "localhost", MultiStatements: true, AllPrivileges: true}, nil)
 	if err != nil {
 		return err
 	}
 	defer s.Close()
-	return s.Run(text, nowhere{})
+	if v := s.Variables(); e.hasRecoveredXA {
+		v.TableLockWait, v.RowLockWait = min(v.TableLockWait, branchWaitMax), min(v.RowLockWait, branchWaitMax)
+	}
+	if err = s.Run(text, nowhere{}); e.hasRecoveredXA && hasCode(err, errno.LockWaitTimeout) {
+		return fmt.Errorf("%w: prepared XA transactions hold locks; start without the init file, and end those that XA RECOVER lists", err)
+	}
+	return err
 }
 
 // nowhere is an Output that discards results.

@@ -1,11 +1,14 @@
 package mysqld
 
 import (
+	"errors"
 	"fmt"
 	"log/slog"
 	"os"
 	"strings"
 	"testing"
+
+	"github.com/pandabeardb/panda/disk/sql"
 )
 
 func withInitFile(t *testing.T, text string, options ...string) *Config {
@@ -71,4 +74,33 @@ func TestSyntaxErrorDoesNotQuoteTheInitFile(t *testing.T) {
 			t.Errorf("got %v, want %q", err, want)
 		}
 	}
+}
+
+// No client can end a branch before the init file has run.
+func TestInitFileBlockedByPreparedBranch(t *testing.T) {
+	c := withInitFile(t, "CREATE DATABASE d; CREATE TABLE d.t (a INT) ENGINE=InnoDB")
+	startWith := func(text string) (*Server, error) {
+		return open(withInitFile(t, text, "--datadir="+c.DataDir), nil, slog.New(slog.DiscardHandler), func() {})
+	}
+	s, err := open(c, nil, slog.New(slog.DiscardHandler), func() {})
+	if err != nil {
+		t.Fatal(err)
+	}
+	client, err := s.engine.Server.Connect(&sql.Client{ID: s.engine.NextID(), AccountUser: "root", AccountHost: "localhost", MultiStatements: true, LoggedIn: true}, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	err = client.Run([]byte("XA START 'x'; INSERT d.t VALUES (1); XA END 'x'; XA PREPARE 'x'"), nowhere{})
+	s.engine.BeginShutdown() // keeps the branch when its session ends
+	client.Close()
+	if err = errors.Join(err, s.Close()); err != nil {
+		t.Fatal(err)
+	}
+	if _, err = startWith("TRUNCATE d.t"); !strings.Contains(fmt.Sprint(err), "XA RECOVER") {
+		t.Fatal(err)
+	}
+	if s, err = startWith("XA ROLLBACK 'x'; TRUNCATE d.t"); err != nil {
+		t.Fatal(err)
+	}
+	s.Close()
 }

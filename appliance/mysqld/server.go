@@ -101,7 +101,7 @@ func open(c *Config, others *virtual.Schema, log *slog.Logger, stop func()) (m *
 	}
 	if count, err := e.RecoverXA(); err != nil {
 		return m, err
-	} else if count > 0 {
+	} else if e.hasRecoveredXA = count > 0; e.hasRecoveredXA {
 		log.Warn("[mysql] prepared XA transactions keep their rows locked until XA COMMIT or XA ROLLBACK; XA RECOVER lists them", "count", count)
 	}
 	if m.dir.Inventory().IsActive() {
