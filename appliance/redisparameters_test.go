@@ -33,7 +33,7 @@ func expectRedis(t *testing.T, dir, request, want string) {
 
 func TestRedisParametersWorkOrAreReported(t *testing.T) {
 	dir := t.TempDir()
-	r := startRedisProgram(t, dir, "ulimit -n 500", "--save", "", "--syslog-enabled", "yes", "--maxclients", "2000000000", "--shutdown-on-sigterm", "save")
+	r := startRedisProgram(t, dir, "ulimit -n 500", "--save", "", "--syslog-enabled", "yes", "--maxclients", "2000000000", "--shutdown-on-sigterm", "now save")
 	r.said(t, "syslog-enabled is not supported")
 	r.said(t, "maxclients has been reduced from 2000000000 to ")
 	expectRedis(t, dir, "CONFIG SET maxclients 2000000000", "not able to handle")

@@ -2,6 +2,7 @@ package redis
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/pandabeardb/panda/wire/redis/conf"
 )
@@ -42,12 +43,14 @@ func (srv *Server) dumpsForLog() bool {
 
 // EndOnSignal makes the coming shutdown obey shutdown-on-sigint or shutdown-on-sigterm.
 func (srv *Server) EndOnSignal(parameter string) {
-	switch srv.conf.Text(parameter) {
-	case "save":
-		srv.saving.atEnd.Store(saved)
-	case "nosave":
-		srv.saving.atEnd.Store(srv.noSave())
-	case "force":
-		srv.saving.force.Store(true)
+	for flag := range strings.FieldsSeq(srv.conf.Text(parameter)) {
+		switch flag {
+		case "save":
+			srv.saving.atEnd.Store(saved)
+		case "nosave":
+			srv.saving.atEnd.Store(srv.noSave())
+		case "force":
+			srv.saving.force.Store(true)
+		}
 	}
 }

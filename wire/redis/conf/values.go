@@ -1,6 +1,7 @@
 package conf
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"math"
@@ -33,7 +34,7 @@ func (r *row) parse(args []string) (string, error) {
 		}
 	case word:
 		if value = strings.ToLower(value); !slices.Contains(r.words, value) {
-			return "", errors.New("argument(s) must be one of the following: " + strings.Join(r.words, ", "))
+			return "", notOneOf(r.words)
 		}
 	case integer:
 		n, err := strconv.ParseInt(value, 10, 64)
@@ -58,6 +59,10 @@ func (r *row) parse(args []string) (string, error) {
 		return r.inRange(n)
 	}
 	return value, nil
+}
+
+func notOneOf(words []string) error {
+	return errors.New("argument(s) must be one of the following: " + strings.Join(words, ", "))
 }
 
 // hasWords reports whether blanks separate a value's words. In a path, they are ordinary characters.
@@ -126,6 +131,21 @@ func checkSave(args []string) (string, error) {
 		}
 	}
 	return strings.Join(words, " "), nil
+}
+
+// shutdownFlags is in the order in which the flags are shown. The first one stands for no flag.
+var shutdownFlags = []string{"default", "save", "nosave", "now", "force"}
+
+func checkShutdownFlags(args []string) (string, error) {
+	given := strings.Fields(strings.ToLower(strings.Join(args, " ")))
+	if len(given) == 0 || slices.ContainsFunc(given, func(w string) bool { return !slices.Contains(shutdownFlags, w) }) {
+		return "", notOneOf(shutdownFlags)
+	}
+	if slices.Contains(given, "save") && slices.Contains(given, "nosave") {
+		return "", errors.New("shutdown options SAVE and NOSAVE can't be used simultaneously")
+	}
+	set := slices.DeleteFunc(slices.Clone(shutdownFlags[1:]), func(w string) bool { return !slices.Contains(given, w) })
+	return cmp.Or(strings.Join(set, " "), shutdownFlags[0]), nil
 }
 
 func checkDir(args []string) (string, error) {
