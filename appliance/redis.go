@@ -119,6 +119,7 @@ func (p *redisPart) open() error {
 		Logins:       p.noteLogins,
 		Snapshot:     p.newSnapshot(),
 		SyncLog:      p.newLogSync(),
+		SyncedGroup:  p.node.keyspace.SyncedGroup,
 		SetClients: func(most int, idle time.Duration) {
 			p.clients.SetMaxConns(most)
 			p.clients.SetIdleTimeout(idle)

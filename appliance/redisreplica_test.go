@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
+	"net"
 	"os"
 	"os/exec"
 	"strings"
@@ -222,4 +223,29 @@ func TestReplicaOfValkey(t *testing.T) {
 	testenv.Await(t, "the cycles", func() bool {
 		return askRedis(t, dir, `eval "return string.find(redis.call('info', 'stats'), 'eventloop_duration_sum:[1-9]') ~= nil" 0`) == ":1"
 	})
+}
+
+func TestWaitThatCannotBlockCountsCopies(t *testing.T) {
+	start := func() *Node {
+		return startSettings(t, "redis.listen", ports.Address(t), "persist.mode", "log", "persist.folder", t.TempDir())
+	}
+	master, replica := start(), redisClient(t, start())
+	host, port, _ := net.SplitHostPort(redisAddr(master).String())
+	replica.Call("replicaof", host, port)
+	c, other := redisClient(t, master), redisClient(t, master)
+	inTransaction := func(commands ...string) string {
+		runLines(c, "", append([]string{"multi"}, commands...)...)
+		return string(c.Call("exec"))
+	}
+	testenv.Await(t, "the counts after a write that has arrived", func() bool {
+		runLines(c, "", "set a 1", "waitaof 1 1 0")
+		other.Call("set", "b", "1")
+		return inTransaction("wait 1 0", "waitaof 1 1 0") == "*2\r\n:1\r\n*2\r\n:1\r\n:1\r\n"
+	})
+	wantReply(t, c, ":1", "wait", "0", "0")
+	wantReply(t, c, ":1", "eval", "return redis.call('wait', 1, 0)", "0")
+	wantReply(t, c, ":0", "eval", "redis.call('set', 'a', 2) return redis.call('wait', 1, 0)", "0")
+	if got := inTransaction("set a 3", "wait 1 0", "waitaof 1 1 0"); got != "*3\r\n+OK\r\n:0\r\n*2\r\n:0\r\n:0\r\n" {
+		t.Errorf("after a write in the same transaction: %q", got)
+	}
 }

@@ -121,6 +121,9 @@ func (k *Keyspace) publish() {
 	}
 }
 
+// SyncedGroup returns the last group that is durable. Any goroutine may call it.
+func (k *Keyspace) SyncedGroup() record.Group { return record.Group(k.durable.Load()) }
+
 // undurableSince returns the new value of undurableNS after the given group has become durable.
 func (k *Keyspace) undurableSince(durable record.Group) int64 {
 	if uint64(durable) >= k.released.Load() {

@@ -1,10 +1,12 @@
 package redis
 
 import (
+	"math"
 	"slices"
 	"sync"
 	"time"
 
+	"github.com/pandabeardb/panda/slab/effects/record"
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
@@ -14,16 +16,41 @@ type replicaWaits struct {
 	list []*waiter
 }
 
-// RequestAcks asks the replicas to acknowledge all changes so far, and returns how many have already acknowledged them.
-// Package replication calls it.
-func (s *session) RequestAcks() int64 {
-	srv := s.worker.server
-	if srv.env.Effects == nil {
-		return 0
+// RequestAcks asks the replicas to acknowledge all changes so far. Package replication calls it.
+func (s *session) RequestAcks() {
+	if srv := s.worker.server; srv.env.Effects != nil {
+		s.ackRequest = srv.replica.Replicas.Ask(srv.env.Effects.Open())
 	}
-	s.ackRequest = srv.replica.Replicas.Ask(srv.env.Effects.Open())
-	return srv.replica.Replicas.Have(s.ackRequest)
 }
+
+// CountCopies answers a WAIT or WAITAOF that does not block. It returns how many replicas are known to have the client's
+// writes, how many have them on disk, and whether this server has. A cluster confirms writes only to a client that waits.
+// Package replication calls it.
+func (s *session) CountCopies() (replicas, synced int64, isLogSynced bool) {
+	w := s.worker
+	srv := w.server
+	if s.noteWrites(); srv.env.Effects == nil || srv.isMember() || len(w.space.Changes()) > 0 {
+		return 0, 0, false
+	}
+	replicas, synced = srv.replica.Replicas.HaveGroup(s.lastWrite)
+	return replicas, synced, srv.env.SyncLog != nil && srv.env.SyncedGroup() >= s.lastWrite
+}
+
+// writePending is session.lastWrite while a command is blocked, because another client's turn may execute it.
+const writePending record.Group = math.MaxUint64
+
+// noteWrites updates lastWrite with the changes of the current turn.
+func (s *session) noteWrites() {
+	w := s.worker
+	if n := w.countChanges(); n != w.changesNoted || s.lastWrite == writePending {
+		if w.changesNoted = n; w.server.env.Effects != nil && (s.lastWrite != writePending || s.waiter == nil) {
+			s.lastWrite = w.server.env.Effects.Open()
+		}
+	}
+}
+
+// countChanges returns a number that grows with each write of this loop's clients.
+func (w *worker) countChanges() int64 { return w.made.Load() + w.server.keylessChanges.Load() }
 
 // waitForReplicas registers a client that waits for the acknowledgements that RequestAcks has requested.
 func (srv *Server) waitForReplicas(t *waiter) {

@@ -12,6 +12,7 @@ import (
 	"github.com/pandabeardb/panda/disk/rdb"
 	"github.com/pandabeardb/panda/internal/memlimit"
 	"github.com/pandabeardb/panda/slab/effects"
+	"github.com/pandabeardb/panda/slab/effects/record"
 	"github.com/pandabeardb/panda/slab/object"
 	"github.com/pandabeardb/panda/wire"
 	"github.com/pandabeardb/panda/wire/redis/acl"
@@ -38,6 +39,7 @@ type Env struct {
 	Logins       func(acl.Logins)                   // called at startup and after users change; may be nil
 	Snapshot     func() (<-chan error, error)       // starts a snapshot of the data folder; nil: there is no data folder
 	SyncLog      func() error                       // returns when all changes so far are on disk; nil: there is no log
+	SyncedGroup  func() record.Group                // the last group of changes that is on disk; required with SyncLog
 	Shutdown     func(save bool)                    // ends the process
 	Saver        *rdb.Saver                         // writes dump files; Saver.File must be set; nil: there is no folder for dumps
 	Effects      *effects.Stream                    // the store's stream of changes; nil: no replica can be served

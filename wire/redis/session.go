@@ -4,6 +4,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/pandabeardb/panda/slab/effects/record"
 	"github.com/pandabeardb/panda/wire"
 	"github.com/pandabeardb/panda/wire/redis/acl"
 	"github.com/pandabeardb/panda/wire/redis/dump"
@@ -56,6 +57,7 @@ type session struct {
 	outputSinceMS int64                        // when the client's unread replies began to exceed the soft limit
 	background    func(*waiter) (reply []byte) // the rest of the command that has just blocked; it runs on its own goroutine
 	ackRequest    uint64                       // the acknowledgement that the last WAIT requested from the replicas
+	lastWrite     record.Group                 // no write of the client is in a later group; see noteWrites
 
 	shown shown // for other clients
 

@@ -35,7 +35,8 @@ func waitForSync(c *command.Call) {
 		c.Error("ERR WAITAOF would cover only one node of this cluster: use persist.fsync = always")
 	default:
 		if s.RequestAcks(); local == 0 && replicas == 0 || !c.Wait(ms) {
-			writeSynced(&c.Writer, false, srv.replica.Replicas.HaveSynced(s.ackRequest))
+			_, synced, isLogSynced := s.CountCopies()
+			writeSynced(&c.Writer, isLogSynced, synced)
 		}
 	}
 }

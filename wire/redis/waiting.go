@@ -66,7 +66,9 @@ func (s *session) wait(row *command.Spec, args [][]byte) {
 			t.keys = append(t.keys, waitKey{DB: s.db, Name: name})
 		}
 	}
-	s.waiter = t
+	if s.waiter = t; row.Name != "wait" && row.Name != "waitaof" {
+		s.lastWrite = writePending
+	}
 	w.server.waiters.Add(t, t.keys, t.targets)
 	if rest := s.background; rest != nil {
 		s.background, t.inBackground = nil, true

@@ -42,6 +42,7 @@ type worker struct {
 	stale             []stale                   // pending invalidation messages
 	noted             int                       // how many changes have been checked for invalidations
 	resolved          int                       // how many changes have been checked for WATCH and "new" events, see resolveChanges
+	changesNoted      int64                     // the result of countChanges that the current session's lastWrite covers
 	replaced          []uint16                  // the databases that the running EXEC or script has swapped or flushed
 	emptied           bool                      // the command removed all keys of a database
 	events            []command.Event           // the events of nested commands and of served waiters
@@ -89,7 +90,7 @@ func newWorker(s *Server, loop int) *worker {
 
 func (w *worker) beginTurn(s *session, out *wire.Out) {
 	w.Begin(out, &s.fetches)
-	w.current, w.pinnedBytes = s, 0
+	w.current, w.pinnedBytes, w.changesNoted = s, 0, w.countChanges()
 	c := &w.call
 	c.Session, c.NowMS, c.Buf, c.RESP3, c.MayWait = s, w.NowMS, out.Buf, s.resp3, true
 	c.StepMS, c.Tracked = w.NowMS-out.NowMS, s.deliveries != nil
@@ -123,6 +124,7 @@ func (w *worker) loadSlowThreshold() {
 }
 
 func (w *worker) endTurn(out *wire.Out) {
+	w.current.noteWrites()
 	w.current.sendDeferred()
 	out.Buf = w.call.Buf
 	w.current.show(w.call.Row)

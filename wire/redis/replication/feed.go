@@ -43,6 +43,7 @@ type Feed struct {
 	dumping bool         // the dump is being sent, so changed keys are only queued in the field `whole`
 	emptied bool         // the store's database 0 was flushed during the dump
 	group   record.Group // the last group that was sent
+	covered record.Group // the stream has all changes up to this group, including the keys that are sent whole
 	order   []placed     // the records of a group, sorted
 
 	replaced []int // the client databases that a change of the database table flushed during the dump
@@ -168,6 +169,12 @@ func (f *Feed) takeQueued() {
 	}
 }
 
+func (f *Feed) hasQueuedFunctions() bool {
+	f.queuedMu.Lock()
+	defer f.queuedMu.Unlock()
+	return len(f.functions) > 0
+}
+
 // writeQueued moves commands to the output. Like Redis, it starts the stream with a SELECT.
 func (f *Feed) writeQueued(commands *[]byte) {
 	if len(*commands) > 0 && f.selected < 0 {
@@ -250,6 +257,9 @@ func (f *Feed) Append(dst []byte, s *object.Space, nowMS int64) (out []byte, mor
 			}
 			if f.pad(len(f.out.Buf)-from, given) {
 				return f.out.Buf, true, nil
+			}
+			if !f.hasQueuedFunctions() {
+				f.covered = max(given, f.group)
 			}
 			if whole {
 				f.out.Buf = append(f.out.Buf, GetAckCommand...)

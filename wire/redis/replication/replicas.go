@@ -28,6 +28,9 @@ type Replica struct {
 	backlog    []byte      // the most recent bytes that were sent
 	leftMS     int64       // when its connection broke
 	over       bool        // the replica needs a full resynchronization; guarded by Replicas.mu
+
+	// These two track groups of changes in place of requests, from the offsets that a replica reports unasked.
+	receivedGroups, syncedGroups ackProgress
 }
 
 // Wake makes the replica's current session check the Feed. Any goroutine may call it.
@@ -54,12 +57,14 @@ func (c *Replica) RecordSent(b []byte, backlog int) {
 	if c.backlog = append(c.backlog, b...); len(c.backlog) > 2*backlog {
 		c.backlog = append(c.backlog[:0], c.backlog[len(c.backlog)-backlog:]...)
 	}
+	offset := c.sent.Load()
 	if n := c.Feed.LastAckRequest(); n != c.ackRequest {
-		c.ackRequest = n
-		q := sentRequest{n, c.sent.Load() - int64(len(GetAckCommand))}
-		c.answered.expect(q)
-		c.synced.expect(q)
+		c.ackRequest, offset = n, offset-int64(len(GetAckCommand))
+		c.answered.expect(sentRequest{n, offset})
+		c.synced.expect(sentRequest{n, offset})
 	}
+	c.receivedGroups.expect(sentRequest{uint64(c.Feed.covered), offset})
+	c.syncedGroups.expect(sentRequest{uint64(c.Feed.covered), offset})
 }
 
 // Acknowledge records the offset that the replica has reported.
@@ -67,11 +72,13 @@ func (c *Replica) Acknowledge(offset, nowMS int64) {
 	c.acked.Store(min(offset, c.sent.Load()))
 	c.ackedMS.Store(nowMS)
 	c.answered.advance(offset)
+	c.receivedGroups.advance(offset)
 }
 
 // AcknowledgeSync records the offset up to which the replica has synced its append-only file.
 func (c *Replica) AcknowledgeSync(offset int64) {
 	c.synced.advance(offset)
+	c.syncedGroups.advance(offset)
 }
 
 // Replicas is the set of this server's replicas.
@@ -264,6 +271,19 @@ func (x *Replicas) HaveSynced(ackRequest uint64) (n int64) {
 		}
 	}
 	return n
+}
+
+// HaveGroup returns how many replicas have acknowledged all changes up to a group, and how many have them on disk.
+func (x *Replicas) HaveGroup(group record.Group) (received, synced int64) {
+	for _, c := range x.All() {
+		if c.ackedMS.Load() != 0 && c.receivedGroups.last.Load() >= uint64(group) {
+			received++
+		}
+		if c.syncedGroups.last.Load() >= uint64(max(group, 1)) {
+			synced++
+		}
+	}
+	return received, synced
 }
 
 // Good returns how many replicas have sent an acknowledgement in the last lagS seconds.

@@ -104,8 +104,13 @@ func wait(c *command.Call) {
 	case ms < 0:
 		c.Error("ERR timeout is negative")
 	default:
-		if have := c.Session.(interface{ RequestAcks() int64 }).RequestAcks(); have >= want || !c.Wait(ms) {
-			c.Int(have)
+		s := c.Session.(interface {
+			RequestAcks()
+			CountCopies() (replicas, synced int64, isLogSynced bool)
+		})
+		if s.RequestAcks(); want <= 0 || !c.Wait(ms) {
+			replicas, _, _ := s.CountCopies()
+			c.Int(replicas)
 		}
 	}
 }
