@@ -70,7 +70,7 @@ func (p *redisPart) endLoad() error {
 	return p.loads.pass(p.server.EndLoad)
 }
 
-// keepPartial logs the state in order with the changes of the keys.
+// keepPartial logs the state in order with the changes of the keys, and passes it to the memcache server.
 func (p *redisPart) keepPartial(isPartial bool) {
 	var state []byte
 	if isPartial {
@@ -79,6 +79,7 @@ func (p *redisPart) keepPartial(isPartial bool) {
 	if k := p.node.keyspace; k != nil {
 		k.SetState(partialName, state)
 	}
+	p.node.memcache.SetPartial(isPartial)
 }
 
 // wasPartial reports whether the previous process ended during a load.

@@ -32,6 +32,7 @@ func TestInterruptedLoadOutlastsARestart(t *testing.T) {
 		for range 2 {
 			restart()
 			wantReply(t, redisClient(t, n), "-LOADING", "get", "b")
+			exchange(t, dial(t, n.Addrs()[0]), "get a\r\ndelete b\r\n", "END\r\nSERVER_ERROR the data is incomplete")
 		}
 		host, port, _ := net.SplitHostPort(redisAddr(master).String())
 		c := redisClient(t, n)
@@ -100,4 +101,25 @@ func TestPartialKeysAreNotBackedUp(t *testing.T) {
 	if err := errors.Join(n.redis.endLoad(), take()); err != nil {
 		t.Errorf("a backup after a load: %v", err)
 	}
+}
+
+func TestMemcacheSeesNoPartialKeys(t *testing.T) {
+	n := startSettings(t, "redis.listen", ports.Address(t))
+	apart := startSettings(t, "redis.listen", ports.Address(t), "redis.share_keys", "off")
+	begun := dial(t, n.Addrs()[0])
+	exchange(t, begun, "set a 0 0 1\r\n1\r\nadd b 0 0 2\r\nx", "STORED\r\n")
+	if err := errors.Join(n.redis.beginLoad(), apart.redis.beginLoad()); err != nil {
+		t.Fatal(err)
+	}
+	exchange(t, begun, "x\r\nget a\r\nmg a v\r\nme a\r\n", "NOT_STORED\r\nEND\r\nEN\r\nEN\r\n")
+	for _, write := range []string{"add b 0 0 1\r\nx", "set a 0 0 1\r\nx", "cas a 0 0 1 1\r\nx", "incr a 1", "delete a", "gat 1 a", "mg b N1", "ma b N1", "flush_all"} {
+		if got := talk("tcp", n.Addrs()[0].String(), write); !strings.HasPrefix(got, "SERVER_ERROR the data is incomplete") {
+			t.Errorf("%q: %q", write, got)
+		}
+	}
+	exchange(t, dial(t, apart.Addrs()[0]), "add a 0 0 1\r\n1\r\nincr a 1\r\n", "STORED\r\n2\r\n")
+	if err := n.redis.endLoad(); err != nil {
+		t.Fatal(err)
+	}
+	exchange(t, begun, "incr a 1\r\nget b\r\n", "2\r\nEND\r\n")
 }

@@ -111,10 +111,7 @@ func (w *worker) serve(s *session) wire.Next {
 		w.answer(binary.Invalid)
 		return wire.Close
 	}
-	if row.flags&changes != 0 && w.CannotWrite() {
-		if w.server.env.RefusesWrites() {
-			return wire.Close
-		}
+	if row.flags&changes != 0 && w.cannotWrite() {
 		return w.deferRequest(s, binary.HeaderLen+int(w.asked.ExtrasLen)+int(w.asked.KeyLen))
 	}
 	return row.run(w, s, row.command)

@@ -41,7 +41,7 @@ func (w *worker) command(s *session, line []byte, n int) wire.Next {
 // run runs a parsed command. If the command must wait for the log, its input is left unconsumed so that it runs again
 // later.
 func (w *worker) run(s *session, r *row) wire.Next {
-	if r.flags&changes != 0 && w.CannotWrite() {
+	if r.flags&changes != 0 && w.cannotWrite() {
 		return w.deferRequest(s, w.lineLen)
 	}
 	if r.flags&(admin|own) == admin && w.refusesControl("CLIENT_ERROR ") {

@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"github.com/pandabeardb/panda/slab"
-	"github.com/pandabeardb/panda/wire"
 )
 
 // Durability persists a pending flush_all. The appliance provides it.
@@ -14,21 +13,6 @@ type Durability struct {
 	SetState func(state []byte)
 	// FlushAll flushes the store and sets the state atomically: after a crash, both have happened or neither.
 	FlushAll func(state []byte)
-}
-
-// deferRequest leaves a write request of n bytes unconsumed, to be retried when the log has room. A datagram cannot
-// wait, and is dropped. If the cluster refuses writes, the connection is closed, because the request's body has not
-// been read.
-func (w *worker) deferRequest(s *session, n int) wire.Next {
-	if s.conn.datagrams != nil {
-		return wire.Close
-	}
-	if w.server.env.RefusesWrites() {
-		w.Out.Buf = append(w.Out.Buf, "SERVER_ERROR not enough replicas\r\n"...)
-		return wire.Close
-	}
-	w.unread = n
-	return wire.Full
 }
 
 // keepsState reports whether a pending flush_all survives a restart.

@@ -15,7 +15,7 @@ func metaGet(w *worker, s *session) wire.Next {
 	if text, _ := w.metaStart(2, ascii.ErrTooManyFlags); text != "" {
 		return w.replyAlways(text)
 	}
-	if (w.flags.HasTTL || w.flags.Vivify) && w.CannotWrite() { // checked here and not in the table, since most mg requests only read
+	if (w.flags.HasTTL || w.flags.Vivify) && w.cannotWrite() { // checked here and not in the table, since most mg requests only read
 		return w.deferRequest(s, w.lineLen)
 	}
 	g := fetch{end: w.badOpaque(2)}

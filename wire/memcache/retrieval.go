@@ -317,7 +317,7 @@ func (w *worker) pinValue(l *slab.Locked, it slab.Item, n int) {
 // incomplete. Earlier values may already have been sent, so the error for an overlong key is sent after those values.
 func (s *session) moreKeys(in []byte) (n int, p wire.Next) {
 	w := s.worker
-	if s.keys.touch && w.CannotWrite() { // the list of keys is unbounded, so check in every turn
+	if s.keys.touch && w.cannotWrite() { // the list of keys is unbounded, so check in every turn
 		return 0, w.deferRequest(s, 0)
 	}
 	w.unread = 0

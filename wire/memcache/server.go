@@ -35,6 +35,7 @@ type Server struct {
 	dumps       atomic.Int64  // dumps in progress
 	ticks       atomic.Uint64 // lru_maintainer_juggles
 	trackSizes  atomic.Bool
+	partial     atomic.Bool // see SetPartial
 	knobs       knobs
 	debugging   atomic.Bool // debugtime was used
 	clock       debugClock
@@ -128,7 +129,8 @@ type worker struct {
 	// State of the current turn; see turn.go.
 	requests int
 	sentAt   int  // the value of the field `requests` when mn last flushed the replies
-	flushing bool // a flush_all covers this second, so all items are absent
+	flushing bool // all items are absent: a flush_all covers this second, or `hiding` is set
+	hiding   bool // the keys are partial, and must not be removed
 	trace    tracer
 
 	// State of the current command.
@@ -194,6 +196,9 @@ func (w *worker) findAgain(l *slab.Locked) (slab.Item, slab.Lookup) {
 func (w *worker) countAbsent(l *slab.Locked, it slab.Item, found slab.Lookup) (slab.Item, slab.Lookup) {
 	switch found {
 	case slab.Hit: // only reached while flushing
+		if w.hiding {
+			return slab.Item{}, slab.Miss
+		}
 		l.Remove(it)
 		w.count(getFlushed)
 		found = slab.Flushed

@@ -267,7 +267,7 @@ func (w *worker) put(st *store, hk *slab.Key) (o outcome, cas uint64, size int) 
 
 // place is like the method `put`, but writes no trace line.
 func (w *worker) place(st *store, hk *slab.Key) (o outcome, cas uint64, size int) {
-	if hk.DB != w.DB { // the keyspaces were separated or joined while the data was arriving
+	if hk.DB != w.DB || w.hasPartialKeys() { // the keyspaces were separated or joined, or a load began, while the data was arriving
 		w.Handle.Discard(st.item)
 		return notStored, 0, st.len
 	}

@@ -16,7 +16,8 @@ func (w *worker) beginTurn(s *session, out *wire.Out) {
 	if server.debugging.Load() {
 		w.NowMS = server.now(out.NowMS)
 	}
-	w.flushing = server.flushSecond.Load() != noFlush && server.flushDue(w.NowMS)
+	w.hiding = server.partial.Load() && !w.separate()
+	w.flushing = server.flushSecond.Load() != noFlush && server.flushDue(w.NowMS) || w.hiding
 	w.requests = server.turnRequests
 	w.sentAt = w.requests
 }

@@ -7,18 +7,19 @@ type Status uint16
 
 // The statuses that memcached sends.
 const (
-	Success         Status = 0x00
-	NotFound        Status = 0x01 // KEY_ENOENT
-	Exists          Status = 0x02 // KEY_EEXISTS
-	TooLarge        Status = 0x03 // E2BIG
-	Invalid         Status = 0x04 // EINVAL
-	NotStored       Status = 0x05 // NOT_STORED
-	NotNumeric      Status = 0x06 // DELTA_BADVAL
-	AuthFailed      Status = 0x20 // AUTH_ERROR
-	AuthContinue    Status = 0x21 // AUTH_CONTINUE
-	UnknownCommand  Status = 0x81 // UNKNOWN_COMMAND
-	OutOfMemory     Status = 0x82 // ENOMEM
-	statusTextsSize        = OutOfMemory + 1
+	Success          Status = 0x00
+	NotFound         Status = 0x01 // KEY_ENOENT
+	Exists           Status = 0x02 // KEY_EEXISTS
+	TooLarge         Status = 0x03 // E2BIG
+	Invalid          Status = 0x04 // EINVAL
+	NotStored        Status = 0x05 // NOT_STORED
+	NotNumeric       Status = 0x06 // DELTA_BADVAL
+	AuthFailed       Status = 0x20 // AUTH_ERROR
+	AuthContinue     Status = 0x21 // AUTH_CONTINUE
+	UnknownCommand   Status = 0x81 // UNKNOWN_COMMAND
+	OutOfMemory      Status = 0x82 // ENOMEM
+	TemporaryFailure Status = 0x86 // ETMPFAIL
+	statusTextsSize         = OutOfMemory + 1
 )
 
 var statusTexts = [statusTextsSize]string{
