@@ -10,6 +10,7 @@ import (
 	"github.com/pandabeardb/panda/cluster/link"
 	"github.com/pandabeardb/panda/cluster/route"
 	"github.com/pandabeardb/panda/wire"
+	"github.com/pandabeardb/panda/wire/memcache/ascii"
 )
 
 // Env holds the node's services that a Cluster uses.
@@ -106,6 +107,7 @@ type loop struct {
 	parts   []*part
 	reply   int // size of the largest recent reply
 
+	words      ascii.Request // scratch memory of parseText
 	scripts    sentScripts
 	owners     ownerList
 	publishing atomic.Int64   // bytes of published messages that are in flight; see Publish

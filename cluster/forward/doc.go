@@ -65,7 +65,8 @@
 //     (session.isHere), and a node refuses those that follow a refused one (link.Target.Follows). A read is not
 //     retried after a later write, and flush_all has its own turn.
 //  6. A memcache request reads or changes a key only in a turn of the loop that began while this node served the key's
-//     slot (moved.go).
+//     slot (moved.go). Requests by UDP are not forwarded, so they may read any key of this node (datagram.go).
+//  7. A forwarded memcache request is exactly one request for its owner too, because clients share the owner's sessions.
 //
 // The limits are the constants at the top of session.go.
 package forward

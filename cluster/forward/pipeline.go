@@ -73,7 +73,7 @@ const (
 	textLongLine  = "CLIENT_ERROR in a cluster, a line may have at most 512 KB\r\n"
 	textMalformed = "SERVER_ERROR unexpected reply from another node\r\n"
 
-	statusAway = binary.Status(0x86) // PROTOCOL_BINARY_RESPONSE_ETMPFAIL
+	statusAway = binary.TemporaryFailure
 )
 
 var listEnd = []byte("END\r\n")
@@ -339,12 +339,14 @@ func (p *part) canRetry() bool {
 	return false
 }
 
-// write appends all replies to `out`.
-func (t *turn) write(out *wire.Out) {
+// write appends the replies to `out`. If a node has closed a memcache request's session, as it does when it refuses
+// writes, the client's connection must close too. Later replies are then omitted, because they would acknowledge a quiet
+// request.
+func (t *turn) write(out *wire.Out) (closes bool) {
 	broken, joined := false, 0 // broken: an error has ended this part's reply; joined: number of parts already merged
 	for i, p := range t.parts {
 		switch {
-		case broken:
+		case broken || closes:
 			p.localOut.Drop()
 		case p.redis:
 			if p.merge != mergeNone || i >= joined {
@@ -361,8 +363,27 @@ func (t *turn) write(out *wire.Out) {
 		default:
 			broken = p.writeCall(out)
 		}
-		broken = broken && p.list
+		broken, closes = broken && p.list, closes || p.isClosed()
 	}
+	return closes
+}
+
+// isClosed reports whether another node has closed the session of a memcache request.
+func (p *part) isClosed() bool {
+	if p.singles != nil {
+		return slices.ContainsFunc(p.singles, (*part).isClosed)
+	}
+	return !p.redis && !p.isLocal && p.call.State == link.Closed
+}
+
+// isFlushed reports whether the reply to a flush is a success.
+func (p *part) isFlushed() bool {
+	const status = 6 // offset in a binary reply
+	b := p.call.Reply
+	if p.packet && len(b) >= binary.HeaderLen {
+		return b[status]|b[status+1] == 0
+	}
+	return len(b) == 0 || string(b) == "OK\r\n"
 }
 
 // writeCall writes another node's reply.
@@ -371,7 +392,7 @@ func (p *part) writeCall(out *wire.Out) (broken bool) {
 	case p.call.State != link.Answered && p.call.State != link.Closed:
 		p.fail(out)
 		return true
-	case p.mute:
+	case p.mute && p.isFlushed():
 		return false
 	case p.headOnly && len(b) == 0 && !p.quiet:
 		p.writeError(out, binary.TooLarge, textLarge)

@@ -31,6 +31,7 @@ type request struct {
 	quiet    bool   // noreply
 	headOnly bool   // only the request's head is sent
 	tooLong  bool   // the line exceeds lineMax
+	badKey   bool   // a gat with an overlong key; the local session would touch the keys before that one
 	packet   bool
 	reply    binary.Reply
 

@@ -43,6 +43,7 @@ type rig struct {
 	elapsed    atomic.Int64
 	adjust     []func(*Env)
 	directives []conf.Directive // of redis.conf
+	compat     memcache.Compat
 
 	thirdLostIn atomic.Pointer[route.Table]
 	isThirdDown atomic.Bool  // Redis sessions see node 3 as dead
@@ -50,12 +51,13 @@ type rig struct {
 }
 
 type node struct {
-	router    route.Router
-	cluster   *Cluster
-	wakeLinks func()                      // resumes the blocked requests of other nodes
-	dial      atomic.Pointer[link.Dialer] // replaces the dialer for connections to this node; if nil, connections succeed
-	closed    atomic.Bool                 // the node serves none of its slots
-	refuses   atomic.Pointer[func() bool] // if set, called on the node's loop whenever it decides whether it serves a slot
+	router      route.Router
+	cluster     *Cluster
+	wakeLinks   func()                      // resumes the blocked requests of other nodes
+	dial        atomic.Pointer[link.Dialer] // replaces the dialer for connections to this node; if nil, connections succeed
+	closed      atomic.Bool                 // the node serves none of its slots
+	lacksCopies atomic.Bool                 // the node refuses writes
+	refuses     atomic.Pointer[func() bool] // if set, called on the node's loop whenever it decides whether it serves a slot
 
 	links                     string // addresses
 	memcache, proxy, redirect string
@@ -113,11 +115,11 @@ func (r *rig) assemble(id route.NodeID) *netio.Server {
 	check(t, err)
 	server, err := netio.New(netio.Config{Loops: 1, Clock: r})
 	check(t, err)
-	shared, err := worker.New(worker.Env{Store: store, Loops: 1, StartedAtMS: startMS})
+	shared, err := worker.New(worker.Env{Store: store, Loops: 1, StartedAtMS: startMS, LacksCopies: &n.lacksCopies})
 	check(t, err)
 	stream, objects := effects.New(store, effects.Config{Loops: 1}), object.NewShared()
 	store.UseObjects(object.NewKeeper(store, objects, 1))
-	mc, err := memcache.New(memcache.Config{ItemSizeMax: itemSizeMax, CASDisabled: true, Settings: memcache.DefaultSettings()}, memcache.Env{Shared: shared, Effects: stream})
+	mc, err := memcache.New(memcache.Config{Compat: r.compat, ItemSizeMax: itemSizeMax, CASDisabled: true, Settings: memcache.DefaultSettings()}, memcache.Env{Shared: shared, Effects: stream})
 	check(t, err)
 	settings := conf.New()
 	settings.Directives = r.directives
@@ -135,7 +137,7 @@ func (r *rig) assemble(id route.NodeID) *netio.Server {
 		Watch: func(loop, fd int, ready, after func()) error {
 			return server.Watch(loop, netio.Watched{FD: fd, Ready: ready, Names: true, AfterBatch: after})
 		},
-		BodyMax: itemSizeMax + 4<<10, HasQuorum: func() bool { return true }, RedisName: rs.CommandName,
+		BodyMax: itemSizeMax + 4<<10, HasQuorum: func() bool { return true }, RedisName: rs.CommandName, OldDialect: r.compat == memcache.Compat1618,
 	}
 	for _, adjust := range r.adjust {
 		adjust(&env)

@@ -7,6 +7,7 @@ import (
 	"github.com/pandabeardb/panda/cluster/link"
 	"github.com/pandabeardb/panda/cluster/route"
 	"github.com/pandabeardb/panda/wire"
+	"github.com/pandabeardb/panda/wire/memcache/ascii"
 )
 
 const (
@@ -177,6 +178,10 @@ func (s *session) request(table *route.Table, in []byte, out *wire.Out) (used in
 		out.Buf, s.skipsLine = append(out.Buf, textLongLine...), true
 		return r.n
 	}
+	if r.badKey && table != nil && s.turn == nil {
+		out.Buf = append(out.Buf, ascii.ErrFormat...)
+		return r.n
+	}
 	if r.action == runLocalOrdered {
 		if s.blocked = s.turn != nil; !s.blocked {
 			s.localBytes, s.routed.head = r.n, s.routed.head[:0]
@@ -314,7 +319,9 @@ func (s *session) finishTurn(out *wire.Out) wire.Next {
 		return s.wait(out)
 	}
 	s.waits = false
-	s.turn.write(out)
+	if closes := s.turn.write(out); closes {
+		s.then = wire.Close
+	}
 	s.loop.recycleTurn(s.turn)
 	s.turn = nil
 	switch s.then {

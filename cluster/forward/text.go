@@ -12,6 +12,13 @@ const lineMax = 512 << 10
 // relativeMaxSeconds is the largest relative exptime. A larger one is a Unix time, which may have passed.
 const relativeMaxSeconds = 60 * 60 * 24 * 30
 
+// The limits beyond which wire/memcache reads no data block after a line.
+const (
+	valueLenMax       = 1<<31 - 3
+	oldStoreTokensMax = 6 // cas has one more
+	oldMetaTokensMax  = 19
+)
+
 // parseText finds the end and the keys of a request in memcached's text protocol.
 func parseText(s *session, in []byte) (r request, ok bool) {
 	line, n := ascii.Line(in)
@@ -28,6 +35,11 @@ func parseText(s *session, in []byte) (r request, ok bool) {
 			line = trimmed
 		}
 	}
+	if s.loop.cluster.env.OldDialect {
+		if end := bytes.IndexByte(line, 0); end >= 0 {
+			line = line[:end]
+		}
+	}
 	r.n = n
 	word := ascii.Word(line)
 	rest := line[len(word):]
@@ -42,27 +54,30 @@ func parseText(s *session, in []byte) (r request, ok bool) {
 		}
 	case "gat", "gats":
 		exptime, list := ascii.Key(rest)
-		seconds, ok := ascii.New.Int32(exptime)
+		seconds, ok := s.dialect().Int32(exptime)
 		r.expires = !ok || seconds < 0 || seconds > relativeMaxSeconds
 		r.takeKeys(line, line[:cap(line)-cap(exptime)+len(exptime)], list)
+		if r.badKey = ok && r.action == runLocal; r.badKey {
+			r.action = runLocalOrdered
+		}
 	case "set", "add", "replace", "append", "prepend", "cas":
-		s.value(&r, rest, 4)
+		s.value(&r, line, rest, 4)
 	case "ms":
-		s.value(&r, rest, 2)
-		r.decode(rest)
+		s.value(&r, line, rest, 2)
+		r.takeFlags(rest)
 	case "delete", "incr", "decr", "touch":
 		r.takeKey(rest)
-		r.quiet = bytes.HasSuffix(line, []byte(" noreply"))
+		r.quiet = endsInNoreply(line)
 	case "mg", "me":
 		r.reads = true
 		fallthrough
 	case "md", "ma":
 		r.takeKey(rest)
-		r.decode(rest)
+		r.takeFlags(rest)
 	case "mn", "version":
 	case "flush_all":
 		r.action = runOnAll
-		r.quiet = bytes.HasSuffix(line, []byte(" noreply"))
+		r.quiet = endsInNoreply(line)
 	default:
 		r.action = runLocalOrdered
 	}
@@ -90,7 +105,7 @@ func (r *request) takeKeys(line, verb, list []byte) {
 // value parses the length of the data block. The parameter `place` is the index of the length field among the remaining
 // tokens.
 // If the length is invalid, the protocol expects no data block.
-func (s *session) value(r *request, rest []byte, place int) {
+func (s *session) value(r *request, line, rest []byte, place int) {
 	r.takeKey(rest)
 	token := rest
 	for range place {
@@ -99,35 +114,72 @@ func (s *session) value(r *request, rest []byte, place int) {
 			return
 		}
 	}
-	dialect := ascii.New
-	if s.loop.cluster.env.OldDialect {
-		dialect = ascii.Old
-	}
-	n, ok := dialect.Int32(token)
-	if !ok || n < 0 {
+	n, ok := s.dialect().Int32(token)
+	if !ok || n < 0 || n > valueLenMax || !s.readsValue(line) {
 		r.action = runLocal
 		return
 	}
-	r.quiet = bytes.HasSuffix(rest, []byte(" noreply"))
+	r.quiet = endsInNoreply(rest)
 	r.head = r.n
 	r.n += int(n) + len("\r\n")
 }
 
-// decode decodes a base64 key if the request has the b flag.
-func (r *request) decode(rest []byte) {
+// readsValue reports whether the owner reads a data block after a store command with a valid length. After some errors
+// it takes the data for commands instead, which must then be routed like any others.
+func (s *session) readsValue(line []byte) bool {
+	isOld, isMeta := s.loop.cluster.env.OldDialect, line[0] == 'm'
+	if !isOld && !isMeta {
+		return true
+	}
+	q := &s.loop.words
+	q.Parse(line)
+	switch {
+	case !isOld:
+		return q.MetaShape(3)
+	case len(q.Token(1)) > ascii.MaxKey:
+		return false
+	case isMeta:
+		return q.Len() <= oldMetaTokensMax
+	}
+	_, flagsOK := ascii.Old.Strtoul(q.Token(2))
+	_, exptimeOK := ascii.Strtol(q.Token(3))
+	if line[0] != 'c' {
+		return flagsOK && exptimeOK && q.Len() <= oldStoreTokensMax
+	}
+	_, casOK := ascii.Old.Uint64(q.Token(5))
+	return flagsOK && exptimeOK && casOK && q.Len() > 5 && q.Len() <= oldStoreTokensMax+1
+}
+
+func (s *session) dialect() ascii.Dialect {
+	if s.loop.cluster.env.OldDialect {
+		return ascii.Old
+	}
+	return ascii.New
+}
+
+func endsInNoreply(line []byte) bool {
+	for len(line) > 0 && line[len(line)-1] == ' ' {
+		line = line[:len(line)-1]
+	}
+	return bytes.HasSuffix(line, []byte(" noreply"))
+}
+
+// takeFlags applies the flags of a meta command: b means a base64 key, and T and N make mg a write.
+func (r *request) takeFlags(rest []byte) {
 	if r.action != runAtOwner {
 		return
 	}
-	_, flags := ascii.Key(rest)
-	for len(flags) > 0 {
-		var f []byte
-		if f, flags = ascii.Key(flags); len(f) == 0 || f[0] != 'b' {
-			continue
-		}
-		decoded := make([]byte, ascii.MaxKey)
-		if r.key = decoded[:ascii.DecodeKey(decoded, r.key)]; len(r.key) == 0 {
-			r.action = runLocal
-		}
+	key, flags := ascii.Key(rest)
+	isEncoded := false
+	for f, flags := ascii.Key(flags); len(f) > 0; f, flags = ascii.Key(flags) {
+		isEncoded = isEncoded || f[0] == 'b'
+		r.reads = r.reads && f[0] != 'T' && f[0] != 'N'
+	}
+	if !isEncoded {
 		return
+	}
+	decoded := make([]byte, ascii.MaxKey)
+	if r.key = decoded[:ascii.DecodeKey(decoded, key)]; len(r.key) == 0 {
+		r.action = runLocal
 	}
 }
