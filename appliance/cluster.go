@@ -164,6 +164,12 @@ func (n *Node) openForward() error {
 	return err
 }
 
+// isMisdirected implements memcache.Env.IsMisdirected.
+func (n *Node) isMisdirected(loop int, in []byte, isBinary bool) bool {
+	f := n.forward.Load()
+	return f != nil && f.IsMisdirected(loop, in, isBinary)
+}
+
 // linkKeepAliveSeconds is when an idle link from another node is probed. If that node closed the link during a network
 // partition, nothing else reveals it, and the system's default is two hours.
 const linkKeepAliveSeconds = 30

@@ -11,13 +11,19 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/pandabeardb/panda/cluster/route"
 	"github.com/pandabeardb/panda/internal/ports"
 	"github.com/pandabeardb/panda/internal/testenv"
 )
 
-// askDatagram sends a version request to an address. It retries until there is an answer, because a datagram may be
-// lost.
+// askDatagram sends a version request to an address.
 func askDatagram(t *testing.T, address string) string {
+	t.Helper()
+	return sendDatagram(t, address, "version\r\n")
+}
+
+// sendDatagram repeats a request until there is an answer, because a datagram may be lost.
+func sendDatagram(t *testing.T, address, request string) string {
 	t.Helper()
 	c, err := net.Dial("udp", address)
 	if err != nil {
@@ -26,7 +32,7 @@ func askDatagram(t *testing.T, address string) string {
 	defer c.Close()
 	b := make([]byte, 2048)
 	for deadline := time.Now().Add(patience); time.Now().Before(deadline); {
-		if _, err := c.Write([]byte("\x12\x34\x00\x00\x00\x01\x00\x00version\r\n")); err != nil {
+		if _, err := c.Write([]byte("\x12\x34\x00\x00\x00\x01\x00\x00" + request)); err != nil {
 			continue // the port was not bound yet
 		}
 		c.SetReadDeadline(time.Now().Add(100 * time.Millisecond))
@@ -157,4 +163,25 @@ func TestUpgradeKeepsDatagrams(t *testing.T) {
 	if got := askDatagram(t, "127.0.0.1:"+port); !strings.HasSuffix(got, "VERSION 1.6.45\r\n") {
 		t.Errorf("answered %q", got)
 	}
+}
+
+// A write on a replica would be lost, and the replica would then discard the owner's next changes.
+func TestDatagramsChangeOnlyOwnKeys(t *testing.T) {
+	nodes := startCluster(t, 2, "memcache.udp_port", "-1")
+	owner, replica := nodes[0], nodes[1]
+	if owner.member.Router.Load().Owner(route.Slot([]byte("k"))) != owner.member.Self() {
+		owner, replica = replica, owner
+	}
+	answers := func(n *Node, request, want string) bool {
+		return strings.Contains(sendDatagram(t, datagramAddrs(n)[0], request), want)
+	}
+	testenv.Await(t, "a write on the owner", func() bool { return answers(owner, "set k 0 0 3\r\nold\r\n", "STORED") })
+	binaryDelete := "\x80\x04\x00\x01\x00\x00\x00\x00\x00\x00\x00\x01" + string(make([]byte, 12)) + "k"
+	for _, write := range []string{"set k 0 0 1\r\nx\r\n", "delete k\r\n", "gat 1 k\r\n", "mg k T1\r\n", "md aw== b\r\n", "flush_all\r\n", binaryDelete} {
+		if !answers(replica, write, "use TCP") {
+			t.Errorf("%q is not refused", write)
+		}
+	}
+	exchange(t, dial(t, replica.Addrs()[0]), "set k 0 0 3\r\nnew\r\n", "STORED\r\n")
+	testenv.Await(t, "the owner's change on the replica", func() bool { return answers(replica, "get k\r\n", "new") })
 }

@@ -169,6 +169,7 @@ func (n *Node) assemble(ctx context.Context, startedMS int64) error {
 		PID:          os.Getpid(),
 
 		MayControlNode: n.guard(access.Memcache, access.Node),
+		IsMisdirected:  n.isMisdirected,
 	}
 	if err = n.openCredentials(&env); err == nil {
 		n.memcache, err = memcache.New(c.Memcache, env)

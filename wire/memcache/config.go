@@ -193,6 +193,10 @@ type Env struct {
 	// AmazonElastiCache:cluster`. If it is nil, these commands are unknown, as in memcached.
 	ClusterNodes func() string
 
+	// IsMisdirected reports whether the first request of a datagram's input changes keys that this node of a cluster does
+	// not serve. It is called on the given loop, and may be nil.
+	IsMisdirected func(loop int, in []byte, isBinary bool) bool
+
 	// Listeners returns the listening addresses and their descriptors for `stats conns`. It may be nil.
 	Listeners func() []wire.Peer
 

@@ -154,6 +154,12 @@ func (d *datagrams) request() wire.Next {
 	if s.state == stateLine && bytes.IndexByte(d.in, '\n') < 0 {
 		return wire.More
 	}
+	if w := s.worker; s.IsIdle() && w.server.env.IsMisdirected != nil && w.server.env.IsMisdirected(w.Index, d.in, d.packets) {
+		if d.packets {
+			_, _ = w.asked.Parse(d.in) // IsMisdirected has parsed it too
+		}
+		return w.refuseWrite(s, textMisdirected)
+	}
 	for len(d.in) > 0 {
 		if s.state == stateLine || s.state == stateKeys {
 			s.worker.Work = 1 // ends the turn after each key of a list
