@@ -66,3 +66,13 @@ func TestBinaryErrorsAreRepliesInOrder(t *testing.T) {
 	c.expectPacket(2, statusAway, "")
 	c.expectPacket(3, 0, "")
 }
+
+func TestForwardedRequestSelectsTheProtocol(t *testing.T) {
+	r := newRig(t)
+	c := r.connect(r.nodes[1].memcache)
+	c.send(setPacket(1, "{a}", "v"))
+	c.expectPacket(1, 0, "")
+	if got := c.rest(set("{c}", "not a packet") + "quit\r\n"); got != "" {
+		t.Errorf("a binary connection answers text with %q", got)
+	}
+}

@@ -89,6 +89,9 @@ func (c *Cluster) Open(p Protocol, loop int, peer wire.Peer) wire.Session {
 
 // detectProtocol chooses the protocol by a connection's first byte.
 func detectProtocol(s *session, in []byte) (request, bool) {
+	if local, ok := s.localSession.(interface{ DetectProtocol(in []byte) }); ok {
+		local.DetectProtocol(in)
+	}
 	s.protocol, s.parse = Text, parseText
 	if in[0] == packetMagic {
 		s.protocol, s.parse = Packets, parseBinary
