@@ -119,7 +119,7 @@ func persistHint(err error) string {
 	case errors.Is(err, fs.ErrPermission):
 		return " (the folder and its contents must belong to the user that panda runs as)"
 	case errors.Is(err, syscall.ENOSPC), errors.Is(err, syscall.EDQUOT):
-		return " (starting needs 1 MB of free disk space)"
+		return " (starting needs 1 MB of free disk space, and with persist.salvage also room for a snapshot)"
 	case errors.Is(err, syscall.ENOTDIR):
 		return " (it is not a folder)"
 	case persist.IsDamage(err):

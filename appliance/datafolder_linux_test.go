@@ -133,7 +133,7 @@ func TestSmallDisk(t *testing.T) {
 	n := startKept(t, folder, silent)
 	defer stop(t, n)
 	exchange(t, dial(t, n.Addrs()[0]), "get key\r\n", "VALUE key 0 5\r\nvalue\r\nEND\r\n")
-	if _, err := keep(t, mounted(t, "tmpfs", "size=4k"), silent); err == nil || !strings.Contains(err.Error(), "(starting needs 1 MB of free disk space)") {
+	if _, err := keep(t, mounted(t, "tmpfs", "size=4k"), silent); err == nil || !strings.Contains(err.Error(), "(starting needs 1 MB of free disk space") {
 		t.Errorf("%v", err)
 	}
 }

@@ -22,5 +22,8 @@ var (
 	ErrBounds = errors.New("slab: limit out of bounds")
 )
 
+// ErrChange means that the change of an object is malformed, or does not fit the object because an earlier one is missing.
+var ErrChange = errors.New("slab: a change does not fit the key's value")
+
 // ErrLost means that the tier has dropped a value, so its key counts as evicted.
 var ErrLost = errors.New("slab: the value was evicted from flash")

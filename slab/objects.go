@@ -3,6 +3,7 @@ package slab
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 )
 
@@ -15,7 +16,10 @@ type Objects interface {
 	// MayChangeBetweenParts reports whether Append's positions stay valid when the object changes. If not, the caller
 	// must take all parts under one lock.
 	MayChangeBetweenParts(it Item) bool
-	// Restore applies a KindSet, KindChange or KindPart whose value is packed.
+	// IsEmpty reports whether an object has no elements, and is of a type that commands remove when it becomes empty.
+	IsEmpty(h *Handle, it Item) bool
+	// Restore applies a KindSet, KindChange or KindPart whose value is packed. After ErrChange the object is valid, and
+	// has as much of the change as could be applied.
 	Restore(h *Handle, c *Change, nowMS int64) error
 }
 
@@ -35,6 +39,26 @@ func (it Item) AppendPacked(dst, from []byte, most int) (packed, next []byte) {
 
 // MayChangeBetweenParts calls Objects.MayChangeBetweenParts.
 func (it Item) MayChangeBetweenParts() bool { return it.s.objects.MayChangeBetweenParts(it) }
+
+// RemoveEmptyObjects removes the containers that are empty because Restore has missed some of their changes, and returns
+// their keys. Nothing else may be using the store.
+func (h *Handle) RemoveEmptyObjects() (removed []Key) {
+	for c := (Cursor{Whole: true}); !h.Walk(&c, 0, Slots, func(it Item) bool {
+		if it.IsObject() && h.s.objects.IsEmpty(h, it) {
+			removed = append(removed, h.Key(it.DB(), slices.Clone(it.Key())))
+		}
+		return true
+	}); {
+	}
+	for i := range removed {
+		l := h.Lock(&removed[i])
+		if it, found := l.Find(0); found == Hit {
+			l.Remove(it)
+		}
+		l.Unlock()
+	}
+	return removed
+}
 
 // Number returns the Handle's loop number.
 func (h *Handle) Number() int { return h.id }

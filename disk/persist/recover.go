@@ -38,6 +38,10 @@ func (k *Keyspace) recover() (*effectlog.Tail, error) {
 	defer k.makeSlack()()
 	k.store.SetRecovering(true)
 	defer k.store.SetRecovering(false)
+	var misfits keySet
+	if k.config.Salvage != nil {
+		p.Salvage(misfits.add)
+	}
 	after, end, err := k.recoverSnapshot(p)
 	if err != nil {
 		return nil, err
@@ -61,6 +65,7 @@ func (k *Keyspace) recover() (*effectlog.Tail, error) {
 	if err != nil {
 		return nil, err
 	}
+	k.endSalvage(&misfits)
 	k.store.Fit()
 	r.Group = tail.Group
 	if tail.Torn != nil {
@@ -208,12 +213,6 @@ func (k *Keyspace) recoverSnapshot(p *players) (after, end record.Group, err err
 	k.store.RestoreSequences(trailer.Seqs, 0)
 	begin := max(header.Begin, trailer.Header.Begin)
 	return begin, max(begin, trailer.End), nil // a salvaged snapshot may have no trailer
-}
-
-// salvage reports damage. The lost records may have used sequence numbers.
-func (k *Keyspace) salvage(damage error) {
-	k.ahead = sequencesSalvaged
-	k.config.Salvage(damage)
 }
 
 // gatherBytes is how many bytes of small groups are replayed together. A single group is limited by what the loops can

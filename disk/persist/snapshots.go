@@ -3,6 +3,7 @@ package persist
 import (
 	"errors"
 	"fmt"
+	"math"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -69,11 +70,12 @@ func (k *Keyspace) openSnapshots() error {
 	if err := snapshot.RemoveLeftovers(k.disk, "."); err != nil {
 		return err
 	}
-	if k.recovery.Evicted > 0 || k.ahead == sequencesSalvaged || k.unsaved {
+	if k.recovery.Evicted > 0 || k.hasSalvaged() || k.unsaved {
 		// The log does not contain the evictions made during recovery. Without a snapshot the evicted keys would return
 		// at the next start, even if a client had tried to delete them. A snapshot also avoids salvaging the same
 		// damage at every start, and saves the changes that the last shutdown could not write.
-		if k.ahead == sequencesSalvaged { // keep the older snapshot, since the newest may be damaged
+		if k.hasSalvaged() { // keep the older snapshot, since the newest may be damaged
+			defer func() { k.ahead = sequencesAhead }() // later snapshots remove the older ones again
 			return k.take(noPause)
 		}
 		return k.takeUrgent()
@@ -249,7 +251,11 @@ func (k *Keyspace) take(rest func(time.Duration) bool) error {
 	if err != nil {
 		return err
 	}
-	w, err := snapshot.Create(k.disk, ".", snapshot.Options{Begin: begin, CreatedMS: k.config.NowMS(), Logged: record.Group(k.logged.Load())})
+	options := snapshot.Options{Begin: begin, CreatedMS: k.config.NowMS(), Logged: record.Group(k.logged.Load())}
+	if k.hasSalvaged() {
+		options.Keep = math.MaxInt32 // the oldest may be the only intact one
+	}
+	w, err := snapshot.Create(k.disk, ".", options)
 	if err != nil {
 		return fullError(err)
 	}

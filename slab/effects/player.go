@@ -33,6 +33,14 @@ type Players struct {
 	States map[string][]byte
 }
 
+// Salvage makes Play continue after a change that does not fit its key, as is usual when an earlier record is lost.
+// The players call `misfit` concurrently.
+func (p *Players) Salvage(misfit func(slab.Key)) {
+	for i := range p.players {
+		p.players[i].misfit = misfit
+	}
+}
+
 // player is one goroutine of Players, with its own Handle.
 type player struct {
 	handle *slab.Handle
@@ -40,6 +48,7 @@ type player struct {
 	work   chan played // batches to apply; the field `at` lists this player's records in each batch
 	at     []place
 	err    error
+	misfit func(slab.Key) // nil unless salvaging
 
 	// inOrder holds the entries of the field `at`, sorted by shard.
 	inOrder []place
@@ -217,10 +226,24 @@ func (q *player) play(records []byte, sorted bool) error {
 				return err
 			}
 		}
-		if err := q.handle.Restore(q.changes[:n], q.nowMS); err != nil {
+		if err := q.restore(q.changes[:n]); err != nil {
 			return err
 		}
 		at = at[n:]
+	}
+	return nil
+}
+
+func (q *player) restore(changes []slab.Change) error {
+	if q.misfit == nil {
+		return q.handle.Restore(changes, q.nowMS)
+	}
+	for i := range changes {
+		if err := q.handle.Restore(changes[i:i+1], q.nowMS); errors.Is(err, slab.ErrChange) {
+			q.misfit(changes[i].Key)
+		} else if err != nil {
+			return err
+		}
 	}
 	return nil
 }

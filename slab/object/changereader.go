@@ -14,7 +14,7 @@ func ReadChange(value []byte) (t ChangeReader, ok bool) {
 	if len(value) < changeHead || value[0] > byte(TypeStream) {
 		return ChangeReader{}, false
 	}
-	return ChangeReader{Type(value[0]), reader{value[changeHead:], false}}, true
+	return ChangeReader{Type(value[0]), reader{rest: value[changeHead:]}}, true
 }
 
 // Doing is the operation of a Step.

@@ -163,7 +163,7 @@ func haveNames(fields, names []byte) bool {
 
 // areFields reports whether bytes from a file are well-formed pairs of names and values.
 func areFields(b []byte) bool {
-	r, count := reader{b, false}, 0
+	r, count := reader{rest: b}, 0
 	for ; len(r.rest) > 0 && !r.damaged; count++ {
 		r.string()
 	}

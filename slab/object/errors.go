@@ -1,6 +1,10 @@
 package object
 
-import "errors"
+import (
+	"errors"
+
+	"github.com/pandabeardb/panda/slab"
+)
 
 var (
 	// ErrWrongType means that the key holds a value of another type.
@@ -14,6 +18,6 @@ var (
 	ErrOldPeers = errors.New("object: a node of the cluster runs an older release")
 	// ErrElsewhere means that a string is on flash and was not loaded before the command ran.
 	ErrElsewhere = errors.New("object: the value is on flash; name its key in the command")
-	// ErrDamaged means that packed entries are not in the format that AppendPacked writes.
-	ErrDamaged = errors.New("object: packed entries are damaged")
+	// ErrDamaged means that a change is not in the format that AppendPacked writes, or does not fit its container.
+	ErrDamaged = slab.ErrChange
 )

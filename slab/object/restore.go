@@ -28,6 +28,13 @@ func NewKeeper(store *slab.Store, shared *Shared, loops int) *Keeper {
 // MayChangeBetweenParts implements slab.Objects. A list's parts are addressed by index, which a change would shift.
 func (*Keeper) MayChangeBetweenParts(it slab.Item) bool { return typeOf(it) != TypeList }
 
+// IsEmpty implements slab.Objects.
+func (k *Keeper) IsEmpty(h *slab.Handle, it slab.Item) bool {
+	c := container{s: k.spaces[h.Number()]}
+	c.open(typeOf(it), it)
+	return c.main.len() == 0 && c.kind != TypeStream
+}
+
 // Append implements slab.Objects.
 func (k *Keeper) Append(dst []byte, h *slab.Handle, it slab.Item, from []byte, most int) (packed, next []byte) {
 	c, ok := k.packers.Get().(*container)
@@ -205,7 +212,7 @@ func (s *Space) restoreNew(change *slab.Change) error {
 
 // restoreWrite writes into a string.
 func (s *Space) restoreWrite(l *slab.Locked, it slab.Item, change *slab.Change) error {
-	r := reader{change.Value[changeHead:], false}
+	r := reader{rest: change.Value[changeHead:]}
 	step, offset := r.byte(), r.number()
 	b := r.string()
 	if r.damaged || step != stepWrite || offset+len(b) > it.ValueLen() {
@@ -218,6 +225,7 @@ func (s *Space) restoreWrite(l *slab.Locked, it slab.Item, change *slab.Change) 
 type reader struct {
 	rest    []byte
 	damaged bool
+	clipped bool // a step reached beyond the end of the list
 }
 
 func (r *reader) take(n int) []byte {
@@ -251,14 +259,14 @@ func (r *reader) string() []byte { return r.take(r.number()) }
 
 // apply applies the steps of a change.
 func (c *container) apply(change []byte) error {
-	r := reader{change[changeHead:], false}
+	r := reader{rest: change[changeHead:]}
 	for len(r.rest) > 0 && !r.damaged {
 		if err := c.step(&r); err != nil {
 			return err
 		}
 	}
 	c.flags |= change[1] & flagTable
-	if r.damaged {
+	if r.damaged || r.clipped {
 		return ErrDamaged
 	}
 	return nil
@@ -302,10 +310,15 @@ func (c *container) step(r *reader) error {
 // splice applies a stepSplice to a list.
 func (c *container) splice(r *reader) error {
 	l, index, removed, added := (*List)(c), r.number(), r.number(), r.number()
-	if r.damaged || index+removed > l.Len() || index < 0 || removed < 0 {
+	if r.damaged || index < 0 || removed < 0 {
 		return ErrDamaged
 	}
-	if removed == 0 && added == 0 {
+	isInsertion := removed == 0 && added == 0
+	if index+removed > l.Len() { // salvage has lost a push; without this it would lose all later pushes too
+		r.clipped, removed = true, min(removed, l.Len())
+		index = l.Len() - removed
+	}
+	if isInsertion {
 		return l.Insert(index, nil)
 	}
 	l.Delete(index, removed)
@@ -325,7 +338,7 @@ func (c *container) splice(r *reader) error {
 // applyListPart appends the elements of a KindPart. It skips those that the list already has, since a part may be
 // replayed more than once.
 func (c *container) applyListPart(change []byte) error {
-	l, r := (*List)(c), reader{change[changeHead:], false}
+	l, r := (*List)(c), reader{rest: change[changeHead:]}
 	step, index, removed, added := r.byte(), r.number(), r.number(), r.number()
 	if r.damaged || step != stepSplice || index > l.Len() || removed != 0 {
 		return ErrDamaged

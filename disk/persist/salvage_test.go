@@ -1,0 +1,143 @@
+package persist
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/pandabeardb/panda/disk/dio/diotest"
+	"github.com/pandabeardb/panda/disk/snapshot"
+	"github.com/pandabeardb/panda/slab"
+	"github.com/pandabeardb/panda/slab/object/objecttest"
+)
+
+// damageText changes each occurrence of a text in the log.
+func damageText(t *testing.T, disk *diotest.FS, text string) {
+	t.Helper()
+	for _, name := range logFiles(t, disk) {
+		f, err := disk.Open(name, 0)
+		if err != nil {
+			t.Fatal(err)
+		}
+		size, _ := f.Size()
+		data := make([]byte, size)
+		if _, err = f.ReadAt(data, 0); err == nil {
+			_, err = f.WriteAt(bytes.ReplaceAll(data, []byte(text), bytes.ToUpper([]byte(text))), 0)
+		}
+		if err = errors.Join(err, f.Sync(), f.Close()); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+// The changes that follow a lost one may not fit their container, or leave it empty.
+func TestSalvageOfContainers(t *testing.T) {
+	disk := diotest.New()
+	c := testConfig(disk, ModeLog, FsyncAlways)
+	r := openContainers(t, c)
+	s := r.node.Spaces[0]
+	for _, command := range []string{"push list first", "push list lost", "push list third", "push list fourth",
+		"push drained first", "push drained lost", "pop drained -", "add set first", "add set lost", "remove set first"} {
+		words := bytes.Fields([]byte(command))
+		key, element := words[1], words[2]
+		r.k.Loop(0).BeginTurn()
+		s.Lock(key, objecttest.NowMS)
+		switch string(words[0]) {
+		case "push":
+			l, _ := s.EditList(key)
+			l.Insert(l.Len(), element)
+		case "pop":
+			l, _ := s.EditList(key)
+			l.Delete(0, 1)
+		case "add":
+			x, _ := s.EditSet(key)
+			x.Add(element)
+		case "remove":
+			x, _ := s.EditSet(key)
+			x.Delete(element)
+		}
+		s.Unlock()
+		r.wait(0)
+	}
+	if err := r.k.Close(); err != nil {
+		t.Fatal(err)
+	}
+	damageText(t, disk, "lost")
+	var reports string
+	for _, c.Salvage = range []func(error){func(err error) { reports += err.Error() }, nil} {
+		r = openContainers(t, c)
+		if have := r.node.Text([]byte("list")); !strings.HasSuffix(have, `["first" "third" "fourth"]`) || r.store.Stats().Items != 1 {
+			t.Errorf("%d keys; the list is %s", r.store.Stats().Items, have)
+		}
+		if err := r.k.Close(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, key := range []string{`"list"`, `"drained"`, `"set"`} {
+		if strings.Count(reports, key) != 1 {
+			t.Errorf("%s is not named once in: %s", key, reports)
+		}
+	}
+}
+
+func TestSalvageKeepsTheIntactSnapshot(t *testing.T) {
+	disk := diotest.New()
+	c := testConfig(disk, ModeSnapshot, FsyncNo)
+	for seed := range uint64(2) {
+		r := open(t, c)
+		r.fill(seed, 20)
+		r.close()
+	}
+	damageNewestSnapshot(t, disk)
+	c.Salvage = func(error) {}
+	r := open(t, c)
+	defer r.close()
+	const intact = "0000000000000001.snapshot"
+	if _, _, err := snapshot.ReadEnds(disk, intact); err != nil {
+		t.Error(err)
+	}
+	if err := r.k.Snapshot(); err != nil {
+		t.Fatal(err)
+	}
+	if _, _, err := snapshot.ReadEnds(disk, intact); err == nil {
+		t.Error("the next snapshot has not removed it")
+	}
+}
+
+// The power fails before each call of a salvage. A second salvage must give the same keys as an uninterrupted one.
+func TestSalvageCanBeRepeated(t *testing.T) {
+	disk := diotest.New()
+	c := testConfig(disk, ModeLog, FsyncAlways)
+	r := open(t, c)
+	for i, value := range strings.Fields(strings.Repeat("kept kept lost ", 8)) { // several segments
+		r.set(0, fmt.Sprint(i), []byte(value), slab.Spec{})
+		r.wait(0)
+	}
+	r.close()
+	damageText(t, disk, "lost")
+	var mu sync.Mutex
+	var crashes []*diotest.FS
+	disk.Before(func(e diotest.Event) error {
+		mu.Lock()
+		defer mu.Unlock()
+		if e.Call != "read" {
+			crashes = append(crashes, disk.Crash(diotest.Tears(1)[len(crashes)%3]))
+		}
+		return nil
+	})
+	c.Salvage = func(error) {}
+	r = open(t, c)
+	want := r.contents()
+	r.close()
+	if len(want) != 16 {
+		t.Fatalf("%d keys", len(want))
+	}
+	for _, c.Disk = range crashes {
+		r = open(t, c)
+		sameContents(t, r.contents(), want)
+		r.close()
+	}
+}
