@@ -26,7 +26,14 @@ func upgradeGrantTables(own *Session) error {
 	if statements == nil {
 		return nil
 	}
-	return firstError(own.Run([]byte("USE mysql;"+strings.Join(statements, ";")), results.Discard{}), own.server.syncSystemTables())
+	run := func(statements []string) error {
+		return firstError(own.Run([]byte("USE mysql;"+strings.Join(statements, ";")), results.Discard{}), own.server.syncSystemTables())
+	}
+	last := len(statements) - 1 // it marks the upgrade as done, so the others must be durable first
+	if err := run(statements[:last]); err != nil {
+		return err
+	}
+	return run(statements[last:])
 }
 
 // currentName returns CURRENT_USER().
