@@ -42,7 +42,10 @@ func (j *copyJob) run(ctx context.Context, writers []*conn, abort func()) error 
 	if err := createAccounts(c.conn, j.accounts); err != nil {
 		return err
 	}
-	return c.createPrograms(!j.config.Once) // these are created after the rows are loaded, so that loading fires no triggers
+	if err := c.createPrograms(!j.config.Once); err != nil { // these are created after the rows are loaded, so that loading fires no triggers
+		return err
+	}
+	return c.conn.exec("FLUSH NO_WRITE_TO_BINLOG TABLES") // syncs the tables without transactions, before the copy counts as complete
 }
 
 func estimateRows(tables []*table) (rows int64) {

@@ -233,3 +233,17 @@ func (p *pair) checkFollowing() {
 	p.wantOnTarget("SHOW STATUS LIKE 'Slave_running'", "[[Slave_running OFF]]")
 	p.wantOnTarget(userDatabases+" ORDER BY 1", "[[odd `näme] [shop]]")
 }
+
+// A MyISAM table that is marked as open has rows that a power failure would lose.
+func TestCompleteCopyIsDurable(t *testing.T) {
+	p := pairWith(t, mysqld.Start(t, mysqld.NewDir(t), masterOptions(t)...))
+	p.source.Must("CREATE DATABASE d; CREATE TABLE d.m (n INT) ENGINE=MyISAM; INSERT INTO d.m VALUES (1)")
+	if _, err := Run(t.Context(), p.config, new(Progress)); err != nil {
+		t.Fatal(err)
+	}
+	const openCountAt = 25
+	header, err := os.ReadFile(string(p.target.Query("SELECT @@datadir")[0][0]) + "/d/m.MYI")
+	if err != nil || header[openCountAt] != 0 {
+		t.Errorf("the table has not been synced (%v)", err)
+	}
+}
