@@ -215,9 +215,9 @@ func (r *checkRun) checkTable(n datadir.Name) {
 		if r.damaged++; !r.repair || t == nil {
 			return
 		}
-		backups, err := r.checker.Repair(t)
-		for _, name := range backups {
-			r.print("  the old data file is kept as %s", name)
+		notes, err := r.checker.Repair(t)
+		for _, note := range notes {
+			r.print("  %s", note)
 		}
 		if err != nil {
 			r.print("  not repaired: %v", err)

@@ -155,9 +155,9 @@ func (c *Checker) CheckSystem(damaged func(error)) { c.innodb.CheckSystem(damage
 // ErrNoRepair means that a table's engine does not support repairs.
 var ErrNoRepair = errors.New("only MyISAM tables can be repaired")
 
-// Repair rebuilds the files of a MyISAM table from its readable rows, and returns the names under which it has kept the
-// old data files. The new files get the same owner as the old files.
-func (c *Checker) Repair(t *disk.Table) (backups []string, err error) {
+// Repair rebuilds the files of a MyISAM table from its readable rows, and returns notes for the user, also on where it has
+// kept the old data files. The new files get the same owner as the old files.
+func (c *Checker) Repair(t *disk.Table) (notes []string, err error) {
 	parts, err := c.dir.storedParts(t)
 	if err != nil {
 		return nil, err
@@ -170,29 +170,31 @@ func (c *Checker) Repair(t *disk.Table) (backups []string, err error) {
 	defer func() { err = errors.Join(err, engine.Close()) }()
 	for _, part := range parts {
 		if part.Kind() != disk.MyISAM {
-			return backups, ErrNoRepair
+			return notes, ErrNoRepair
 		}
 		base := filepath.Join(c.dir.path, part.Path)
 		old, err := os.Stat(base + ".MYD")
 		if err != nil {
-			return backups, err
+			return notes, err
 		}
 		backup := fmt.Sprintf("%s-%s.BAK", base, time.Now().Format("060102150405"))
 		if err := os.Link(base+".MYD", backup); err != nil {
-			return backups, err
+			return notes, err
 		}
-		if err := engine.Repair(part); err != nil {
+		kept := "the old data file is kept as " + backup
+		warnings, err := engine.Repair(part)
+		if err != nil {
 			if now, failed := os.Stat(base + ".MYD"); failed == nil && os.SameFile(now, old) { // the link would change with the table
-				return backups, errors.Join(err, os.Remove(backup))
+				return notes, errors.Join(err, os.Remove(backup))
 			}
-			return append(backups, backup), err
+			return append(notes, kept), err
 		}
 		_ = keepOwner(base+myisam.SumsSuffix, old) // the server replaces the checksum file if it cannot read it
-		if backups = append(backups, backup); errors.Join(keepOwner(base+".MYD", old), keepOwner(base+".MYI", old)) != nil {
-			return backups, fmt.Errorf("%s: the new files could not be given to the owner of the old ones", base)
+		if notes = append(append(notes, warnings...), kept); errors.Join(keepOwner(base+".MYD", old), keepOwner(base+".MYI", old)) != nil {
+			return notes, fmt.Errorf("%s: the new files could not be given to the owner of the old ones", base)
 		}
 	}
-	return backups, nil
+	return notes, nil
 }
 
 func keepOwner(name string, old fs.FileInfo) error {

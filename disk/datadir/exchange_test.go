@@ -187,8 +187,8 @@ func TestLostIndex(t *testing.T) {
 	if _, err = d.Open(made); err == nil || err.Error() != "Can't find file: 't' (errno: 2)" {
 		t.Errorf("opening the table without its index file returned %v", err)
 	}
-	if n, err := d.Rebuild(made); n != 2 || err != nil {
-		t.Errorf("recovered %d rows, %v", n, err)
+	if warnings, err := d.Rebuild(made); len(warnings) != 1 || warnings[0] != "Number of rows changed from 0 to 2" || err != nil {
+		t.Errorf("%q, %v", warnings, err)
 	}
 	if n, err := rowsOf(d, "t"); n != 2 || err != nil {
 		t.Errorf("%d rows, %v", n, err)

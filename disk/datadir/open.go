@@ -81,12 +81,19 @@ func (d *Dir) myisamOpenError(t *disk.Table, err error) error {
 	return err
 }
 
-// Rebuild recreates a MyISAM table's index file from its definition and its rows, and returns the number of rows.
-func (d *Dir) Rebuild(t *disk.Table) (rows int64, err error) {
-	if t.Kind() != disk.MyISAM {
-		return 0, nil
+// Rebuild recreates the files of a closed MyISAM table from its definition and its rows, and returns warnings for the
+// user. Of a partitioned table, it rebuilds only the partitions that need it.
+func (d *Dir) Rebuild(t *disk.Table) (warnings []string, err error) {
+	for _, part := range d.partsOf(t, disk.MyISAM) {
+		if part != t && !d.myisam.NeedsRebuild(part) {
+			continue
+		}
+		more, err := d.myisam.Rebuild(part)
+		if warnings = append(warnings, more...); err != nil {
+			return warnings, err
+		}
 	}
-	return d.myisam.Rebuild(t)
+	return warnings, nil
 }
 
 // Optimize frees the space of the deleted rows of a closed MyISAM table, which may be partitioned.

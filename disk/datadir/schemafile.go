@@ -12,6 +12,7 @@ import (
 	"github.com/pandabeardb/panda/disk/collation"
 	"github.com/pandabeardb/panda/disk/dio"
 	"github.com/pandabeardb/panda/disk/frm"
+	"github.com/pandabeardb/panda/disk/myisam"
 )
 
 const (
@@ -65,8 +66,11 @@ func (d *Dir) RequireSchemaFile(name string) {
 	}
 }
 
-// isSchemaFile reports whether DropSchema removes a file of this name.
-func isSchemaFile(name string) bool { return strings.HasSuffix(name, ".opt") }
+// isSchemaFile reports whether DropSchema removes a file of this name. As in MySQL, that includes what repairs leave behind.
+func isSchemaFile(name string) bool {
+	end := path.Ext(name)
+	return end == ".opt" || end == ".BAK" || strings.HasSuffix(strings.TrimSuffix(name, end), myisam.RepairSuffix)
+}
 
 // StrayFiles returns the paths of the files that are left in a database's folder once it has no tables, such as INTO
 // OUTFILE's. DropSchema fails if there are any.
@@ -81,7 +85,7 @@ func (d *Dir) StrayFiles(schema string) (paths []string) {
 	return paths
 }
 
-// removeCheckFiles removes a database's .opt files other than db.opt. These extra files only serve to detect damage.
+// removeCheckFiles removes the files that only serve to detect or repair damage: those of isSchemaFile other than db.opt.
 func (d *Dir) removeCheckFiles(folder string) error {
 	files, err := d.disk.List(folder)
 	for _, f := range files {

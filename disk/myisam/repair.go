@@ -52,7 +52,7 @@ func (e *Engine) settle(t *disk.Table) (*Header, error) {
 	if whole {
 		err = e.closeProperly(t.Path, h)
 	} else {
-		err = e.repair(t, &h.State)
+		_, err = e.repair(t, &h.State)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%s: it was not closed properly, and cannot be repaired: %w", t, err)
@@ -113,61 +113,105 @@ func (e *Engine) closeProperly(table string, h *Header) error {
 
 // repair copies the readable rows of a table into new files, which replace the old ones. A crash can tear at most one
 // row, so if more than one expected row is unreadable, repair changes nothing and returns ErrRowsLost.
-func (e *Engine) repair(t *disk.Table, expected *State) error {
+func (e *Engine) repair(t *disk.Table, expected *State) (n copyCounts, err error) {
 	data, size, err := e.open(t.Path+".MYD", dio.ReadOnly)
 	if err != nil {
-		return err
+		return n, err
 	}
 	data.Close()
 	copied := *t
 	copied.Path = t.Path + RepairSuffix
 	if err := e.emptyLike(t, &copied); err != nil {
-		return errors.Join(err, e.Drop(&copied))
+		return n, errors.Join(err, e.Drop(&copied))
 	}
 	damaged := size < expected.DataBytes
 	all := &Engine{disk: e.disk, damaged: func(error) { damaged = true }}
 	source, err := all.Open(t)
 	if err != nil {
-		return errors.Join(err, e.Drop(&copied))
+		return n, errors.Join(err, e.Drop(&copied))
 	}
-	_, err = e.exchange(source, &copied, func(rows int64) bool { return !damaged || e.forceRepair || rows+1 >= expected.Records })
-	return err
+	return e.exchange(source, &copied, func(rows int64) error {
+		if damaged && !e.forceRepair && rows+1 < expected.Records {
+			return ErrRowsLost
+		}
+		return nil
+	})
 }
 
-// Rebuild recreates a table's files without using its .MYI file, which may be missing, and returns the number of rows.
-func (e *Engine) Rebuild(t *disk.Table) (count int64, err error) {
+// errNothingReadable protects the data file from a rebuild with the definition of another table.
+var errNothingReadable = errors.New("no row is readable with this .frm file; put back the table's own, or empty the .MYD file to give up the rows")
+
+// Rebuild recreates a table's files without using its .MYI file, which may be missing, and returns warnings for the user.
+func (e *Engine) Rebuild(t *disk.Table) (warnings []string, err error) {
 	if err = e.CheckClosed(t); err != nil {
-		return 0, err
+		return nil, err
 	}
-	source, err := withoutIndex(&Engine{disk: e.disk, damaged: func(error) {}}, t)
+	damaged := false
+	source, err := withoutIndex(&Engine{disk: e.disk, damaged: func(err error) { damaged = damaged || !errors.Is(err, ErrNoIndex) }}, t)
 	if err != nil {
-		return 0, err
+		return nil, err
 	}
 	wide, err := e.widened(t, source.(*rows).header)
 	if err != nil {
-		return 0, errors.Join(err, source.Close())
+		return nil, errors.Join(err, source.Close())
 	}
 	copied := *wide
 	copied.Path = t.Path + RepairSuffix
 	if err = e.Create(&copied, nil); err != nil {
-		return 0, errors.Join(err, source.Close(), e.Drop(&copied))
+		return nil, errors.Join(err, source.Close(), e.Drop(&copied))
 	}
-	return e.exchange(source, &copied, func(int64) bool { return true })
+	n, err := e.exchange(source, &copied, func(rows int64) error {
+		if rows == 0 && damaged && !e.hasHeader(t) {
+			return fmt.Errorf("%s.MYD: %w", t.Path, errNothingReadable)
+		}
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	if warnings = n.warnings(t); damaged {
+		warnings = append(warnings, t.Path+".MYD had unreadable parts, whose rows were dropped")
+	}
+	if n.rows > 0 {
+		warnings = append(warnings, fmt.Sprintf("Number of rows changed from 0 to %d", n.rows))
+	}
+	return warnings, nil
 }
 
-// exchange copies a table's rows into new files, which then replace the old ones. The data file is replaced first, so
-// that a crash between the two renames can be detected.
-func (e *Engine) exchange(source disk.OpenTable, copied *disk.Table, enough func(rows int64) bool) (count int64, err error) {
-	if count, err = e.copyRows(source, copied); err == nil && !enough(count) {
-		err = ErrRowsLost
+func (e *Engine) hasHeader(t *disk.Table) bool {
+	_, err := ReadHeader(e.disk, t.Path+".MYI")
+	return err == nil
+}
+
+// NeedsRebuild reports whether Mend may be unable to repair a closed table.
+func (e *Engine) NeedsRebuild(t *disk.Table) bool { return !e.hasHeader(t) || e.NeedsRecovery(t) }
+
+// copyCounts is the result of copying a table's readable rows.
+type copyCounts struct {
+	rows       int64
+	duplicates int64 // rows that were left out
+}
+
+func (n copyCounts) warnings(t *disk.Table) []string {
+	if n.duplicates == 0 {
+		return nil
+	}
+	return []string{fmt.Sprintf("%s.MYD had %d rows with the unique key of an earlier row, which were dropped", t.Path, n.duplicates)}
+}
+
+// exchange copies a table's rows into new files, which then replace the old ones, unless `accept` refuses their number.
+// The data file is replaced first, so that a crash between the two renames can be detected.
+func (e *Engine) exchange(source disk.OpenTable, copied *disk.Table, accept func(rows int64) error) (n copyCounts, err error) {
+	if n, err = e.copyRows(source, copied); err == nil {
+		err = accept(n.rows)
 	}
 	if old := source.(*rows); err == nil && old.guard != nil { // the old checksums must not apply to the new data file
 		err = e.mark(old.table.Path+".MYI", old.header)
 	}
 	if err != nil {
-		return 0, errors.Join(err, e.Drop(copied))
+		return n, errors.Join(err, e.Drop(copied))
 	}
-	return count, e.renameFiles(copied.Path, source.Table().Path)
+	return n, e.renameFiles(copied.Path, source.Table().Path)
 }
 
 // renameFiles renames a table's data file, and then its index file.
@@ -226,8 +270,8 @@ func (e *Engine) copyTable(from, to *disk.Table, want int64) error {
 	if err != nil {
 		return err
 	}
-	rows, err := e.copyRows(source, to)
-	if err == nil && rows != want {
+	n, err := e.copyRows(source, to)
+	if err == nil && n.rows != want {
 		err = ErrRowsLost
 	}
 	return err
@@ -282,25 +326,28 @@ func (e *Engine) makeEmpty(table string, header []byte) error {
 }
 
 // copyRows inserts all readable rows and closes the source table. It skips rows with a duplicate unique key.
-func (e *Engine) copyRows(source disk.OpenTable, to *disk.Table) (rows int64, err error) {
+func (e *Engine) copyRows(source disk.OpenTable, to *disk.Table) (n copyCounts, err error) {
 	defer source.Close()
 	target, err := e.Open(to)
 	if err != nil {
-		return 0, err
+		return n, err
 	}
 	o := target.(*table)
 	c, err := source.Scan(&disk.Scan{Index: -1})
 	if err != nil {
-		return 0, errors.Join(err, target.Close())
+		return n, errors.Join(err, target.Close())
 	}
 	defer c.Close()
 	for {
 		row, err := c.Next()
 		if err != nil || row == nil {
-			return o.Count(), errors.Join(err, target.Close())
+			n.rows = o.Count()
+			return n, errors.Join(err, target.Close())
 		}
-		if err = o.store.insert(o.record(row.Values)); err != nil && !errors.Is(err, disk.ErrDuplicate) {
-			return 0, errors.Join(err, target.Close())
+		if err = o.store.insert(o.record(row.Values)); errors.Is(err, disk.ErrDuplicate) {
+			n.duplicates++
+		} else if err != nil {
+			return n, errors.Join(err, target.Close())
 		}
 	}
 }

@@ -183,8 +183,14 @@ func withoutIndex(e *Engine, t *disk.Table) (disk.OpenTable, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", r.table, err)
 	}
-	r.data, r.size, err = r.engine.open(r.name, dio.ReadOnly|dio.Direct)
-	return r, err
+	if r.data, r.size, err = r.engine.open(r.name, dio.ReadOnly|dio.Direct); err != nil {
+		return nil, err
+	}
+	w := window{file: r.data, name: r.name, size: r.size, chunk: windowLookup}
+	if head, err := w.at(0, packedHead); err == nil && binary.BigEndian.Uint32(head)>>8 == packedMagic { // no row begins like that
+		return nil, errors.Join(fmt.Errorf("%s: %w", r.name, ErrPacked), r.Close())
+	}
+	return r, nil
 }
 
 func (r *rows) noIndex() error { return &PlaceError{r.table.Path + ".MYI", 0, ErrNoIndex} }

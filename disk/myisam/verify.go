@@ -132,20 +132,24 @@ func (r *rows) compareKeys(c *Check) error {
 }
 
 // ErrPacked means that a table cannot be repaired because myisampack has compressed it.
-var ErrPacked = errors.New("a table that myisampack has compressed cannot be repaired")
+var ErrPacked = errors.New("a table that myisampack has compressed cannot be repaired, or read without its .MYI file")
 
-// Repair rebuilds a table's files from the readable rows. If several rows have the same unique key, it keeps the first.
-func (e *Engine) Repair(t *disk.Table) error {
+// Repair rebuilds a table's files from the readable rows, and returns warnings for the user. If several rows have the same
+// unique key, it keeps the first.
+func (e *Engine) Repair(t *disk.Table) (warnings []string, err error) {
 	h, err := ReadHeader(e.disk, t.Path+".MYI")
 	if err != nil {
-		_, err = e.Rebuild(t)
-		return err
+		return e.Rebuild(t)
 	}
 	if h.Options&optionCompress != 0 {
-		return ErrPacked
+		return nil, ErrPacked
 	}
 	if _, err = e.restoreHeader(t.Path, h); err != nil {
-		return err
+		return nil, err
 	}
-	return e.repair(t, &State{})
+	n, err := e.repair(t, &State{})
+	if err != nil {
+		return nil, err
+	}
+	return n.warnings(t), nil
 }

@@ -37,18 +37,21 @@ func (r adminHost) CheckView(view *planner.Source) (why []string) {
 	return nil
 }
 
-func (r adminHost) Rebuild(schema, name string) (rows int64, err error) {
+func (r adminHost) Rebuild(schema, name string) (warnings []string, err error) {
 	if r.session.isTemporary(schema, name) {
-		return 0, admin.ErrTemporaryTable
+		return nil, admin.ErrTemporaryTable
 	}
 	source, err := r.session.schemaChange().lockForDrop(schema, name)
 	if err != nil {
-		return 0, err
+		return nil, err
 	}
 	if source.View == nil && source.Table.Kind() == disk.MyISAM {
 		r.noteRepair(schema, name)
 	}
-	return r.session.server.tables.Rebuild(schema, name)
+	if warnings, err = r.session.server.tables.Rebuild(schema, name); len(warnings) > 0 && source.Table.Kind() != disk.MyISAM { // partitions
+		r.noteRepair(schema, name)
+	}
+	return warnings, err
 }
 
 // noteRepair records, for a later restore, that a repair may drop rows or accept damaged ones. Replaying REPAIR TABLE

@@ -2,7 +2,6 @@ package admin
 
 import (
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -33,14 +32,17 @@ func MaintainTables(s Session, q *ast.Admin, schema string) (columns []results.C
 			said("error", errno.New(errno.PartitionDoesNotExist, in+"."+t.Name).Text)
 			continue
 		}
-		rebuilt := int64(0)
 		if q.Action == ast.AdminRepair && slices.Contains(q.Options, "use_frm") {
-			if rebuilt, err = s.Rebuild(in, t.Name); errors.Is(err, ErrTemporaryTable) {
+			warnings, err := s.Rebuild(in, t.Name)
+			if errors.Is(err, ErrTemporaryTable) {
 				said("error", "Cannot repair temporary table from .frm file")
 				rows[len(rows)-1][0] = stringValue(t.Name) // MySQL omits the database here
 				continue
 			} else if err != nil && !errno.IsNoSuchTable(err) {
 				return nil, nil, err
+			}
+			for _, text := range warnings {
+				said("warning", text)
 			}
 		}
 		source, rewritten, err := openForMaintenance(s, q.Action, in, t.Name, func(text string) { said("warning", text) })
@@ -56,9 +58,6 @@ func MaintainTables(s Session, q *ast.Admin, schema string) (columns []results.C
 				said("status", "Operation failed")
 			}
 			continue
-		}
-		if rebuilt > 0 {
-			said("warning", fmt.Sprintf("Number of rows changed from 0 to %d", rebuilt))
 		}
 		for _, line := range maintainTable(s, q.Action, source, rewritten) {
 			kind, what, _ := strings.Cut(line, ": ")

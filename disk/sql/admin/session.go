@@ -31,9 +31,9 @@ type Session interface {
 	SaveStatistics() error
 	// NullsEqual reports whether index statistics treat all NULLs as equal.
 	NullsEqual() bool
-	// Rebuild recreates the files of a MyISAM table from its definition and its rows, and returns the number of rows.
+	// Rebuild recreates the files of a MyISAM table from its definition and its rows, and returns warnings.
 	// It returns ErrTemporaryTable if the name is that of a temporary table.
-	Rebuild(schema, name string) (rows int64, err error)
+	Rebuild(schema, name string) (warnings []string, err error)
 	// ReclaimSpace frees the space of a MyISAM table's deleted rows. The caller must look the table up again
 	// afterwards.
 	ReclaimSpace(schema, name string) (rewritten bool, err error)

@@ -190,20 +190,20 @@ func (t *Cache) OpenDefinition(schema, name string) (*planner.Source, error) {
 	return s, err
 }
 
-// Rebuild recreates a table's files from its definition and its rows, and returns the number of rows. The caller
-// must have exclusive use of the table.
-func (t *Cache) Rebuild(schema, name string) (rows int64, err error) {
+// Rebuild recreates a table's files from its definition and its rows, and returns warnings. The caller must have
+// exclusive use of the table.
+func (t *Cache) Rebuild(schema, name string) (warnings []string, err error) {
 	s, err := t.OpenDefinition(schema, name)
 	if err != nil {
-		return 0, err
+		return nil, err
 	}
 	if r, ok := t.Dir.(tableRebuilder); ok && s.Table != nil {
 		err = t.Redefine(s, func() (err error) {
-			rows, err = r.Rebuild(s.Table)
+			warnings, err = r.Rebuild(s.Table)
 			return err
 		})
 	}
-	return rows, err
+	return warnings, err
 }
 
 // Optimize frees the space of a MyISAM table's deleted rows. The caller must have exclusive use of the table.
@@ -512,7 +512,7 @@ func (t *Cache) Close() (err error) {
 
 // A tableRebuilder is a Directory that can recreate a table's files.
 type tableRebuilder interface {
-	Rebuild(t *disk.Table) (rows int64, err error)
+	Rebuild(t *disk.Table) (warnings []string, err error)
 	Optimize(t *disk.Table) error
 	NeedsRecovery(t *disk.Table) bool
 }

@@ -1,0 +1,63 @@
+package cli
+
+import (
+	"bytes"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/pandabeardb/panda/wire/compat/mysqld"
+)
+
+// TestRepairsKeepOrReportRows damages MyISAM tables in ways that make a repair drop rows.
+func TestRepairsKeepOrReportRows(t *testing.T) {
+	dir := t.TempDir()
+	run := func(code int, want, statements string) {
+		t.Helper()
+		expectOutput(t, code, want, "sql", dir, "-e", statements)
+	}
+	file := func(name string) string { return filepath.Join(dir, "d", name) }
+	must := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	s := mysqld.StartPanda(t, dir)
+	s.Must("create database d; use d; create table s (id int primary key, v varchar(50)) engine=myisam; insert into s values (1, repeat('v', 40))")
+	for n := 1; n < 64; n *= 2 {
+		s.Must("insert into s select id + %d, v from s", n)
+	}
+	s.Must("create table parts (primary key (id)) engine=myisam partition by hash (id) partitions 2 select * from s")
+	s.Must("create table packed engine=myisam select * from s; create table lone engine=myisam select * from s")
+	s.Must("create table other (a bigint, b text, c text, d date) engine=myisam")
+	s.Must("create table twice (k char(4) primary key) engine=myisam; insert into twice values ('key1'), ('key2')")
+	s.Stop()
+
+	editFile(t, file("twice.MYD"), func(b []byte) []byte { return bytes.Replace(b, []byte("key2"), []byte("key1"), 1) })
+	expectOutput(t, 0, "1 rows with the unique key of an earlier row", "check", dir, "d.twice", "--repair")
+
+	must(os.Remove(file("parts#P#p0.crc.opt")))
+	editFile(t, file("parts#P#p0.MYI"), func(b []byte) []byte { b[25] = 1; return b }) // as a crash leaves it
+	editFile(t, file("parts#P#p0.MYD"), func(b []byte) []byte { clear(b[:200]); return b })
+	run(1, "USE_FRM", "select count(*) from d.parts")
+	run(0, "had unreadable parts", "repair table d.parts use_frm")
+	expectOutput(t, 0, "d.parts: ok, 60 rows", "check", dir, "d.parts")
+
+	must(os.Remove(file("packed.MYI")))
+	editFile(t, file("packed.MYD"), func(b []byte) []byte { return append([]byte("\xfe\xfe\x08\x02"), b...) })
+	must(os.Remove(file("lone.MYI")))
+	must(os.Rename(file("other.frm"), file("lone.frm")))
+	for table, want := range map[string]string{"packed": "myisampack", "lone": "no row is readable"} {
+		before, err := os.ReadFile(file(table + ".MYD"))
+		must(err)
+		run(1, want, "repair table d."+table+" use_frm")
+		expectOutput(t, 1, want, "check", dir, "d."+table, "--repair")
+		if after, _ := os.ReadFile(file(table + ".MYD")); !bytes.Equal(before, after) {
+			t.Errorf("%s: the data file had %d bytes, and has %d", table, len(before), len(after))
+		}
+	}
+
+	must(os.WriteFile(file("s#repaired.MYD"), nil, 0o660)) // as a killed repair leaves it
+	run(0, "", "drop database d")
+}
