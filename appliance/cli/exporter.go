@@ -115,7 +115,7 @@ func (e *exporter) toStream(w io.Writer) error {
 func (e *exporter) table(out *exportStream, t *exportTable) (err error) {
 	rows, err := e.dir.Open(t.table)
 	if err != nil && e.o.force && e.o.format == "sql" {
-		_, failed := e.sqlTable(out, t, nil) // the definition is known
+		_, failed := e.sqlTable(out, t, nil, nil) // the definition is known
 		return errors.Join(err, failed)
 	}
 	if err != nil {
@@ -123,13 +123,14 @@ func (e *exporter) table(out *exportStream, t *exportTable) (err error) {
 	}
 	defer func() { err = errors.Join(err, e.checkPartitions(t), rows.Close()) }()
 	var f tableFormat
+	columns := newColumnWriters(t.table)
 	switch e.o.format {
 	case "csv":
-		f = &csvFormat{columns: newColumnWriters(t.table), mark: e.o.mark}
+		f = &csvFormat{columns: columns, mark: e.o.mark}
 	case "json":
-		f = newJSONFormat(t.table)
+		f = newJSONFormat(t.table, columns)
 	default:
-		if f, err = e.sqlTable(out, t, rows); err != nil {
+		if f, err = e.sqlTable(out, t, rows, columns); err != nil {
 			return err
 		}
 		defer func() { err = errors.Join(err, e.triggers(out, t.name)) }()
@@ -138,6 +139,11 @@ func (e *exporter) table(out *exportStream, t *exportTable) (err error) {
 		}
 	}
 	err = e.rows(out, rows, f)
+	for _, w := range columns {
+		if w.damaged > 0 {
+			err = errors.Join(err, fmt.Errorf("%d documents in column %s are damaged, and were written as JSON's null", w.damaged, w.column.Name))
+		}
+	}
 	if err == nil || errors.Is(err, datadir.ErrUnsupportedEngine) { // the error names the table
 		return err
 	}

@@ -41,6 +41,9 @@ type columnWriter struct {
 	text    []byte
 	exact   bool // the value is valid in its character set
 	back    []byte
+
+	document jsondoc.Value // the last value of a JSON column
+	damaged  int           // the number of JSON values that could not be read
 }
 
 func newColumnWriters(t *disk.Table) []columnWriter {
@@ -69,6 +72,8 @@ func kindOf(c *disk.Column) valueKind {
 	return kindQuoted
 }
 
+var negativeZero = []byte("-0")
+
 // value returns a value as UTF-8 text or as raw bytes. The result is valid until the next call.
 func (w *columnWriter) value(value []byte, form disk.Form) []byte {
 	if w.column.Type == disk.TypeFloat && w.column.Decimals() > 30 { // print all digits, whereas the server prints only six
@@ -76,9 +81,15 @@ func (w *columnWriter) value(value []byte, form disk.Form) []byte {
 		return w.raw
 	}
 	if w.column.Type == disk.TypeJSON {
-		doc, err := jsondoc.Open(value)
-		w.text, w.exact = doc.AppendText(w.text[:0]), err == nil
+		var err error
+		if w.document, err = jsondoc.Open(value); err != nil {
+			w.damaged++
+		}
+		w.text = w.document.AppendStyled(w.text[:0], jsondoc.Style{PointZero: true}) // without the point, a DOUBLE is read back as an integer
 		return w.text
+	}
+	if w.column.Type == disk.TypeDouble && w.column.Decimals() > 30 && disk.FormRow.Uint(value) == 1<<63 {
+		return negativeZero
 	}
 	w.raw = w.column.AppendText(w.raw[:0], value, form)
 	if w.kind != kindText {
@@ -92,7 +103,7 @@ func (w *columnWriter) value(value []byte, form disk.Form) []byte {
 // as cp932 have several codes for one character.
 func (w *columnWriter) survivesUTF8() bool {
 	isMember := len(w.column.Values) > 0 // it must match the definition, which is converted too
-	if !w.exact || isMember || w.column.Type == disk.TypeJSON || strings.HasPrefix(w.charset.Name(), "utf8") {
+	if !w.exact || isMember || strings.HasPrefix(w.charset.Name(), "utf8") {
 		return w.exact
 	}
 	w.back, _ = values.ConvertCharset(w.back[:0], w.text, utf8mb4, w.column.Collation)
@@ -164,8 +175,8 @@ type jsonFormat struct {
 	names   [][]byte
 }
 
-func newJSONFormat(t *disk.Table) *jsonFormat {
-	f := &jsonFormat{columns: newColumnWriters(t)}
+func newJSONFormat(t *disk.Table, columns []columnWriter) *jsonFormat {
+	f := &jsonFormat{columns: columns}
 	for i := range t.Columns {
 		name, err := json.Marshal(t.Columns[i].Name)
 		if err != nil {
@@ -242,8 +253,14 @@ func (f *sqlFormat) row(dst []byte, r *disk.Row) []byte {
 		}
 		w := &f.columns[i]
 		switch text := w.value(value, r.Form); {
+		case w.kind == kindNumber && bytes.Equal(text, negativeZero):
+			dst = append(dst, "-0e0"...) // -0 is an integer, which has no sign
 		case w.kind == kindNumber:
 			dst = append(dst, text...)
+		case w.column.Type == disk.TypeJSON && hasTypedValue(w.document):
+			dst = appendDocument(dst, w.document)
+		case w.column.Type == disk.TypeJSON:
+			dst = appendSQL(dst, text)
 		case w.column.Type == disk.TypeBit:
 			dst = strconv.AppendUint(dst, disk.FormIndex.Uint(text), 10)
 		case w.kind == kindBytes && len(text) > 0:

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"bufio"
+	"bytes"
 	"fmt"
 	"io"
 	"slices"
@@ -12,6 +13,7 @@ import (
 	"github.com/pandabeardb/panda/disk/collation"
 	"github.com/pandabeardb/panda/disk/datadir"
 	"github.com/pandabeardb/panda/disk/frm"
+	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
 // An exportStream is an output file, with the current database of its statements.
@@ -57,7 +59,7 @@ func (e *exporter) use(out *exportStream, name datadir.Name) error {
 }
 
 // sqlTable writes the table's definition.
-func (e *exporter) sqlTable(out *exportStream, t *exportTable, rows disk.OpenTable) (*sqlFormat, error) {
+func (e *exporter) sqlTable(out *exportStream, t *exportTable, rows disk.OpenTable, columns []columnWriter) (*sqlFormat, error) {
 	if err := e.use(out, t.name); err != nil {
 		return nil, err
 	}
@@ -72,7 +74,7 @@ func (e *exporter) sqlTable(out *exportStream, t *exportTable, rows disk.OpenTab
 	out.Write(frm.Format{Personality: e.dir.Personality()}.AppendCreate(nil, t.table, details))
 	out.WriteString(";\n")
 	insert := append(frm.Identifier([]byte("INSERT INTO "), t.table.Name), insertColumns(t.table)+" VALUES\n"...)
-	return &sqlFormat{columns: newColumnWriters(t.table), insert: insert}, nil
+	return &sqlFormat{columns: columns, insert: insert}, nil
 }
 
 // insertColumns returns the column list of an INSERT, which only a table with invisible columns needs.
@@ -109,21 +111,34 @@ func (e *exporter) triggers(out *exportStream, name datadir.Name) error {
 	return nil
 }
 
-// view writes a view, with the collation of its literals. MySQL would damage the literals of a UTF-8 statement if it stored
-// them in another character set, so such a view gets the collation of the file.
+// view writes a view, with the collation of its literals.
 func (e *exporter) view(out *exportStream, v *exportView) error {
 	if err := e.use(out, v.name); err != nil {
 		return err
 	}
 	out.WriteByte('\n')
 	create := frm.AppendCreateView(nil, v.View, v.name.Schema, v.name.Table)
-	info, ok := collation.Lookup(collation.ByName(v.ConnectionCollation))
-	isASCII := !slices.ContainsFunc(create, func(b byte) bool { return b >= utf8.RuneSelf })
-	if ok && (strings.HasPrefix(info.Charset, "utf8") || isASCII && info.CharMin == 1) {
+	if info, ok := collation.Lookup(collation.ByName(v.ConnectionCollation)); ok {
+		if needsOwnCharset(create, info) { // PREPARE converts the statement to the connection's character set
+			fmt.Fprintf(out, "SET @view = %s;\n", appendSQL(nil, create))
+			create = fmt.Appendf(nil, "SET character_set_client = %s;\nPREPARE view FROM @view;\nEXECUTE view;\nSET character_set_client = utf8mb4", info.Charset)
+		}
 		fmt.Fprintf(out, "SET @collation = @@collation_connection, collation_connection = '%s';\n", info.Name)
 		defer out.WriteString("SET collation_connection = @collation;\n")
 	}
 	out.Write(create)
 	_, err := out.WriteString(";\n")
 	return err
+}
+
+// needsOwnCharset reports whether a CREATE VIEW must, and can, be sent in the character set of its literals. MySQL 5.5
+// stores the literals in the connection's character set, but reads them back in the client's.
+func needsOwnCharset(create []byte, literals *collation.Info) bool {
+	isASCII := !slices.ContainsFunc(create, func(b byte) bool { return b >= utf8.RuneSelf })
+	if isASCII || literals.CharMin > 1 || strings.HasPrefix(literals.Charset, "utf8") {
+		return false
+	}
+	id := collation.ByName(literals.Name)
+	converted, _ := values.ConvertCharset(nil, create, utf8mb4, id)
+	return bytes.Equal(collation.CharsetOf(id).AppendUTF8(nil, converted), create)
 }

@@ -114,7 +114,8 @@ func TestFreePagesOfCompressedTable(t *testing.T) {
 		}
 		return err
 	}))
-	if isFreePage(s, last) || !isFreePage(s, last+1) {
+	isLastFree, _ := isFreePage(s, last)
+	if isNextFree, isKnown := isFreePage(s, last+1); isLastFree || !isNextFree || !isKnown {
 		t.Errorf("page %d must be the last one in use", last)
 	}
 }

@@ -88,7 +88,10 @@ func (r *openTable) findRoots() error {
 			}
 			id = r.lowestIndexID()
 		}
-		if id != 0 && (no == firstRoot || !isFreePage(r.space, no)) { // the root of a dropped index keeps its contents
+		if id == 0 {
+			continue
+		}
+		if isFree, _ := isFreePage(r.space, no); no == firstRoot || !isFree { // the root of a dropped index keeps its contents
 			found = append(found, &index{id: id, root: no})
 		}
 	}
