@@ -26,7 +26,7 @@
 // sparse.go speeds up searches for rare kinds of keys, and deadlines.go for expired keys.
 // expired.go keeps the expired items that a replica or a recovery may still need.
 // cachedb.go separates cache items from other keys, and shield.go keeps the two kinds from evicting each other.
-// compact.go frees sparsely used runs, and census.go
+// edit.go changes parts of strings. compact.go frees sparsely used runs, and census.go
 // counts the keys of each database.
 //
 // # Locks

@@ -116,8 +116,9 @@ func (it Item) references() *uint32 { return it.u32(headerSize) }
 // unpin drops one reference and reports whether it was the last.
 func (it Item) unpin() bool { return atomic.AddUint32(it.references(), ^uint32(0)) == 0 }
 
-// reservePieces allocates all pieces of a large item whose header is written.
-func (h *Handle) reservePieces(it Item) error {
+// reservePieces allocates the pieces of a large item whose header is written. The first `inherited` table entries are
+// set to 0 instead.
+func (h *Handle) reservePieces(it Item, inherited int) error {
 	n := it.ValueLen()
 	whole, all := pieceCount(n)
 	owner := it.ref()
@@ -131,6 +132,7 @@ func (h *Handle) reservePieces(it Item) error {
 		var piece ref
 		var err error
 		switch first, second := splitTail(n - whole<<runShift); {
+		case i < inherited:
 		case i < whole:
 			piece, err = h.allocRun(owner, d.queue)
 		case i == whole:
@@ -182,12 +184,14 @@ func (s *Store) freePieces(it Item, count int) {
 	whole, all := pieceCount(n)
 	for i := range count {
 		piece := *it.pieces().ref(i)
-		if i < whole {
+		switch {
+		case piece == 0: // the run belongs to another item; see inherit
+		case i < whole:
 			s.freeRun(piece)
-			continue
+		default:
+			atomic.StoreUint64((*uint64)(s.at(piece)), 0)
+			s.freeChunk(piece)
 		}
-		atomic.StoreUint64((*uint64)(s.at(piece)), 0)
-		s.freeChunk(piece)
 	}
 	if all > directMax {
 		for i := 0; i < all; i += refsPerRun {

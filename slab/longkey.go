@@ -27,13 +27,17 @@ const (
 	bitWritten = 1 << 31
 )
 
-// SetOldPeers records whether the store is replicated to a node that runs an older release. Such a release supports
-// neither keys longer than InlineKeyMax nor hash fields that expire, so clients cannot create such keys or fields while
-// the flag is set.
-func (s *Store) SetOldPeers(any bool) { s.oldPeers.Store(any) }
+// SetOldPeers records whether the store is replicated to nodes that run older releases. While `any` is set, clients
+// cannot create keys longer than InlineKeyMax or hash fields that expire. While `needWholeStrings` is set, an edit that
+// lengthens a string or has several patches logs the whole value.
+func (s *Store) SetOldPeers(any, needWholeStrings bool) {
+	s.oldPeers.Store(any)
+	s.wholeStrings.Store(needWholeStrings)
+}
 
-// HasOldPeers returns the value last passed to SetOldPeers.
-func (s *Store) HasOldPeers() bool { return s.oldPeers.Load() }
+// HasOldPeers and PeersNeedWholeStrings return the values last passed to SetOldPeers.
+func (s *Store) HasOldPeers() bool           { return s.oldPeers.Load() }
+func (s *Store) PeersNeedWholeStrings() bool { return s.wholeStrings.Load() }
 
 // reserveWithExternalKey is like reserve, but for a key longer than InlineKeyMax.
 func (h *Handle) reserveWithExternalKey(k *Key, spec *Spec) (Item, uint32, error) {

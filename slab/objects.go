@@ -105,17 +105,20 @@ func (l *Locked) RestorePut(it Item, c *Change, nowMS int64) bool {
 	return l.restoreSet(&Change{Key: l.k, Past: Past{Stamp: c.Stamp}, item: it}, nowMS) == nil
 }
 
-// RestoreWrite writes p at the given offset into the string that RestoreFind returned. A value that is pinned or in a
-// tier is replaced with a copy. If the tier cannot return the value, the outdated item is removed. That is an error
-// unless the tier had already evicted the value. Objects.Restore must return the error as it is, and may then be called again.
-func (l *Locked) RestoreWrite(it Item, off int, p []byte, c *Change, nowMS int64) error {
-	if it.isWritable() {
-		it.overwrite(p, off)
-		it.SetEdited(true)
+// RestoreWrite applies patches to the string that RestoreFind returned. A value that grows, is pinned or is in a tier
+// gets a new item. If the tier cannot return the value, the outdated item is removed. That is an error unless the tier
+// had already evicted the value. Objects.Restore must return the error as it is, and may then be called again.
+func (l *Locked) RestoreWrite(it Item, patches []Patch, c *Change, nowMS int64) error {
+	if it.fits(patches) {
+		it.patch(patches)
 		l.Restored(it, c.Stamp)
 		return nil
 	}
-	spec, to := Spec{ValueLen: it.ValueLen(), Flags: it.Flags(), ExpiresAtMS: it.ExpiresAtMS(), Evictable: it.Evictable()}, c.item
+	length := it.ValueLen()
+	spec, to := l.SpecForEdit(it, PatchedLen(length, patches)), c.item
+	if !to.IsNil() && c.Spec.inheritedRuns == 0 { // such an item always suits, so brief pins cannot cause endless retries
+		spec.inheritedRuns = 0
+	}
 	if to.IsNil() || c.Spec != spec {
 		c.Spec = spec
 		return errNeedsCopy
@@ -131,9 +134,8 @@ func (l *Locked) RestoreWrite(it Item, off int, p []byte, c *Change, nowMS int64
 		l.restoreRemoves(l.k.Hash)
 		return fmt.Errorf("slab: cannot read a changed value from flash: %w", err)
 	}
-	to.WriteAt(p, off)
+	to.patchAfter(length, patches)
 	to.setMarks(it.Marks())
-	to.SetEdited(true)
 	c.item = Item{}
 	return l.restoreSet(&Change{Key: l.k, Past: Past{Stamp: c.Stamp}, item: to}, nowMS)
 }
@@ -174,10 +176,10 @@ func (h *Handle) discardCopy(c *Change) {
 	}
 }
 
-// loadValue is like CopyValue, but also reads from the tier. The shard's lock keeps compaction from moving the value.
+// loadValue is like inherit, but also reads from the tier. The shard's lock keeps compaction from moving the value.
 func (it Item) loadValue(from Item) error {
 	if !from.OnTier() {
-		it.CopyValue(0, from)
+		it.inherit(from)
 		return nil
 	}
 	return it.s.tiering.tier.Read(from.TierRef(), tierHeadLen, from.keyLen(), from.tierLen(), func(value []byte) { it.WriteAt(value, 0) })

@@ -14,6 +14,8 @@ type Spec struct {
 	CAS         uint64 // a token that the client chose; 0: the item's stamp
 	Evictable   bool
 	Object      bool // the value is a container
+
+	inheritedRuns int32 // the leading runs that come from another item; see SpecForEdit
 }
 
 // chunkSize returns the size of an item's own chunk, in bytes.
@@ -102,7 +104,7 @@ func (h *Handle) reserveLarge(k *Key, spec *Spec) (Item, error) {
 	}
 	it := h.s.item(r)
 	it.write(k, spec, bits)
-	if err := h.reservePieces(it); err != nil {
+	if err := h.reservePieces(it, int(spec.inheritedRuns)); err != nil {
 		h.s.freeChunk(r)
 		return Item{}, h.refused(k, spec, err)
 	}

@@ -184,7 +184,9 @@ func (sh *shard) isFlushed(it Item) bool {
 
 // Put replaces the key's item with a reserved item, as one effect, and returns the CAS token. If the index is full, Put
 // discards the item, leaves the key unchanged, and returns 0.
-func (l *Locked) Put(it Item, nowMS int64) (cas uint64) {
+func (l *Locked) Put(it Item, nowMS int64) (cas uint64) { return l.put(it, nowMS, KindSet) }
+
+func (l *Locked) put(it Item, nowMS int64, kind Kind) (cas uint64) {
 	sh := l.sh
 	l.WillChange()
 	it.setAccessed(l.h.s.seconds(nowMS))
@@ -222,7 +224,7 @@ func (l *Locked) Put(it Item, nowMS int64) (cas uint64) {
 	}
 	l.h.tally.count(it.group(), countSets)
 	sh.counts.totalItems++
-	sh.commit(&l.h.tally, KindSet, l.k.Slot, it)
+	sh.commit(&l.h.tally, kind, l.k.Slot, it)
 	if counts {
 		sh.countKey(it, 1)
 	}

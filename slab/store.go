@@ -99,19 +99,20 @@ type Store struct {
 	flushTo      func(slot uint16, seq uint64) uint64
 	ownerMS      func(slot uint16) int64 // see UseOwnerClocks; nil means OwnClock
 
-	snapshots   atomic.Int64                     // number of running snapshots
-	reportEnd   atomic.Pointer[func(Item, Kind)] // see ReportEnds
-	selecting   sync.Mutex                       // held to change loggedKinds, emittedKinds and observer
-	hasObjects  atomic.Bool                      // the saved data includes containers
-	stepsBackMS atomic.Int64                     // see BeforeStepBack
-	keepsEnded  atomic.Bool                      // see KeepEnded
-	recovers    atomic.Bool                      // see SetRecovering
-	oldPeers    atomic.Bool                      // see SetOldPeers
-	cache       cacheState
-	zeroSeg     uint32 // an index segment that stays empty
-	domains     []domain
-	handles     []Handle
-	flushes     atomic.Uint32 // number of FlushAll calls; read whenever a shard is locked
+	snapshots    atomic.Int64                     // number of running snapshots
+	reportEnd    atomic.Pointer[func(Item, Kind)] // see ReportEnds
+	selecting    sync.Mutex                       // held to change loggedKinds, emittedKinds and observer
+	hasObjects   atomic.Bool                      // the saved data includes containers
+	stepsBackMS  atomic.Int64                     // see BeforeStepBack
+	keepsEnded   atomic.Bool                      // see KeepEnded
+	recovers     atomic.Bool                      // see SetRecovering
+	oldPeers     atomic.Bool                      // see SetOldPeers
+	wholeStrings atomic.Bool                      // see SetOldPeers
+	cache        cacheState
+	zeroSeg      uint32 // an index segment that stays empty
+	domains      []domain
+	handles      []Handle
+	flushes      atomic.Uint32 // number of FlushAll calls; read whenever a shard is locked
 
 	_         [64]byte
 	widening  seqLock     // a shard's holder must take this before it waits for another shard; see Held

@@ -10,7 +10,8 @@ import (
 
 // keyspaceFormat is the highest level of keyspace records that this release can apply. Each node gossips its level.
 // 1: hash fields that expire, and keys of more than 16,000 bytes.
-// 2: popped members of sets and sorted sets, and packs of popped elements. A failover puts both back.
+// 2: popped members of sets and sorted sets, and packs of popped elements. A failover puts both back. Also
+// changes that lengthen a string or write several parts of it.
 const keyspaceFormat = 2
 
 // HasOldPeers reports whether a member may be unable to apply some of this release's records. It ignores members that
@@ -18,9 +19,9 @@ const keyspaceFormat = 2
 // until it is upgraded.
 func (n *Node) HasOldPeers() bool { return n.hasPeersBelow(1) }
 
-// WatchOldPeers passes the result of HasOldPeers to a function, now and whenever it may have changed. The function must
-// not block.
-func (n *Node) WatchOldPeers(set func(bool)) {
+// WatchOldPeers tells a function whether there are members below the levels 1 and 2 of keyspaceFormat, now and whenever
+// that may have changed. The function must not block.
+func (n *Node) WatchOldPeers(set func(below1, below2 bool)) {
 	n.oldPeers.mu.Lock()
 	n.oldPeers.set = set
 	n.oldPeers.mu.Unlock()
@@ -29,14 +30,14 @@ func (n *Node) WatchOldPeers(set func(bool)) {
 
 type oldPeersWatch struct {
 	mu  sync.Mutex // keeps an outdated result from overwriting a newer one
-	set func(bool)
+	set func(below1, below2 bool)
 }
 
 func (n *Node) reportOldPeers() {
 	n.oldPeers.mu.Lock()
 	defer n.oldPeers.mu.Unlock()
 	if n.oldPeers.set != nil {
-		n.oldPeers.set(n.HasOldPeers())
+		n.oldPeers.set(n.HasOldPeers(), n.hasPeersBelow(2))
 	}
 }
 

@@ -16,12 +16,14 @@ func TestOldPeersAreReportedOnEachChange(t *testing.T) {
 	defer first.Close()
 	defer second.Close()
 	var has, had atomic.Bool
-	second.WatchOldPeers(func(old bool) {
-		has.Store(old)
+	second.WatchOldPeers(func(old, below2 bool) {
+		has.Store(old || below2)
 		had.CompareAndSwap(false, old)
 	})
 	wantForm(t, first, "<nil>")
-	first.WatchOldPeers(func(old bool) {
+	var hadBelow2 atomic.Bool
+	first.WatchOldPeers(func(old, below2 bool) {
+		hadBelow2.CompareAndSwap(false, below2)
 		if old {
 			t.Error("the new member counted as old")
 		}
@@ -33,5 +35,6 @@ func TestOldPeersAreReportedOnEachChange(t *testing.T) {
 	if !had.Load() {
 		t.Error("a member counted as upgraded before gossip had seen it")
 	}
+	testenv.Await(t, "the report that the new member may lack level 2", hadBelow2.Load)
 	testenv.Await(t, "the report that no peer is old", func() bool { return !has.Load() })
 }

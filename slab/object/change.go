@@ -18,8 +18,9 @@ import (
 //	stepHead       a stream's head
 //	stepWrite      offset, bytes              overwrites part of a string
 //	stepExpire     field, time                a hash field's expiry time; 0: none. stepPut keeps it, and stepDrop removes it
+//	stepLength     a string's old length      must come first if the writes lengthen the string, or if there are several
 //
-// Numbers are varints, and each string is preceded by its length. All steps except stepSplice and stepWrite are
+// Numbers are varints, and each string is preceded by its length. All steps except stepSplice and those of strings are
 // idempotent, so a container other than a list may change while a snapshot copies it in parts.
 //
 // A stepSplice with no removed and no added elements is read as the insertion of an empty element: release 0.3.0 wrote
@@ -34,6 +35,7 @@ const (
 	stepHead
 	stepWrite
 	stepExpire
+	stepLength
 )
 
 const changeHead = 2
@@ -137,14 +139,25 @@ func (c *container) change() []byte {
 	return c.steps
 }
 
-// writeChange returns the change for a write into a long string, or nil if the whole value should be logged instead.
-func (s *Space) writeChange(length, offset int, b []byte) []byte {
+// writeChange returns the change for writes into a long string, or nil if the whole value should be logged instead.
+func (s *Space) writeChange(length int, patches []slab.Patch) []byte {
 	const short = 1024
 	if length < short || !s.store.LogsChanges() {
 		return nil
 	}
-	s.packed = append(s.packed[:0], byte(TypeString), 0, stepWrite)
-	s.packed = appendString(binary.AppendUvarint(s.packed, uint64(offset)), b)
+	s.packed = append(s.packed[:0], byte(TypeString), 0)
+	if len(patches) > 1 || slab.PatchedLen(0, patches) > length {
+		if s.store.PeersNeedWholeStrings() {
+			return nil
+		}
+		s.packed = binary.AppendUvarint(append(s.packed, stepLength), uint64(length))
+	}
+	for _, p := range patches {
+		if len(p.Bytes) > length {
+			return nil
+		}
+		s.packed = appendString(binary.AppendUvarint(append(s.packed, stepWrite), uint64(p.Offset)), p.Bytes)
+	}
 	return s.packed
 }
 

@@ -29,7 +29,7 @@ const (
 	SpliceList    Doing = stepSplice   // replaces Removed elements at Index with Elements
 	DropEntriesTo Doing = stepDropTo   // removes a stream's entries up to ID
 	SetHead       Doing = stepHead     // uses ID, MaxDeleted and Added, as Stream.SetHead does
-	WriteString   Doing = stepWrite    // writes Value at offset Index
+	WriteString   Doing = stepWrite    // writes Value at offset Index, which may lengthen the string
 	ExpireField   Doing = stepExpire   // uses Name and ExpiresAtMS; this step follows every PutEntry of a field that expires
 )
 
@@ -85,6 +85,10 @@ func (t *ChangeReader) Next(s *Step) bool {
 	r := &t.r
 	if len(r.rest) == 0 || r.damaged {
 		return false
+	}
+	if t.Type == TypeString && r.rest[0] == stepLength { // a write follows
+		r.byte()
+		r.number()
 	}
 	*s = Step{Do: Doing(r.byte()), Elements: s.Elements[:0]}
 	switch {

@@ -213,12 +213,23 @@ func (s *Space) restoreNew(change *slab.Change) error {
 // restoreWrite writes into a string.
 func (s *Space) restoreWrite(l *slab.Locked, it slab.Item, change *slab.Change) error {
 	r := reader{rest: change.Value[changeHead:]}
-	step, offset := r.byte(), r.number()
-	b := r.string()
-	if r.damaged || step != stepWrite || offset+len(b) > it.ValueLen() {
+	lengthMax, patches := it.ValueLen(), make([]slab.Patch, 0, 16)
+	if len(r.rest) > 0 && r.rest[0] == stepLength {
+		r.byte()
+		if lengthMax = max(lengthMax, maxString); r.number() != it.ValueLen() {
+			return ErrDamaged
+		}
+	}
+	for len(r.rest) > 0 {
+		if r.byte() != stepWrite {
+			return ErrDamaged
+		}
+		patches = append(patches, slab.Patch{Offset: r.number(), Bytes: r.string()})
+	}
+	if r.damaged || len(patches) == 0 || slab.PatchedLen(0, patches) > lengthMax {
 		return ErrDamaged
 	}
-	return l.RestoreWrite(it, offset, b, change, s.nowMS)
+	return l.RestoreWrite(it, patches, change, s.nowMS)
 }
 
 // reader reads a change's steps.

@@ -188,7 +188,7 @@ func (s *Space) Overwrite(name []byte, v String, b []byte) bool {
 	}
 	k := s.find(name)
 	l := s.h.Under(k)
-	if !l.Overwrite(v.it, 0, b, s.writeChange(len(b), 0, b)) {
+	if !l.Overwrite(v.it, 0, b, s.writeChange(len(b), []Patch{{Bytes: b}})) {
 		return false
 	}
 	v.it.SetEdited(false)
@@ -214,44 +214,44 @@ func (s *Space) Append(name, value []byte) (n int, err error) {
 // SetRange writes bytes into a key's string, creating it or padding it with zeros if necessary, and returns the new
 // length.
 func (s *Space) SetRange(name []byte, offset int, value []byte) (n int, err error) {
+	return s.PatchString(name, []Patch{{Offset: offset, Bytes: value}})
+}
+
+// A Patch holds new bytes for a part of a string.
+type Patch = slab.Patch
+
+// PatchString is like SetRange, but writes one or more parts as a single change. The patches must not borrow the
+// string's own bytes.
+func (s *Space) PatchString(name []byte, patches []Patch) (n int, err error) {
 	v, _, err := s.String(name)
 	if err != nil {
 		return 0, err
 	}
 	old := v.Len()
-	if offset+len(value) > maxString {
+	if slab.PatchedLen(0, patches) > maxString {
 		return old, ErrTooLong
 	}
 	k := s.find(name)
 	l, it := s.look(k)
 	defer l.Settle()
-	if !it.IsNil() && offset+len(value) <= old && l.Overwrite(it, offset, value, s.writeChange(old, offset, value)) {
-		it.SetEdited(true)
-		s.note(k, TypeString, Written)
-		return old, nil
+	n = slab.PatchedLen(old, patches)
+	spec, what, change := slab.Spec{ValueLen: n}, Written|Made, s.writeChange(old, patches)
+	if !it.IsNil() {
+		if l.EditInPlace(it, patches, change) {
+			s.note(k, TypeString, Written)
+			return n, nil
+		}
+		if it.Marks()&^(slab.MarkEvictable|slab.MarkFetched) != 0 { // the new item has none, which a change cannot express
+			change = nil
+		}
+		spec, what = l.SpecForEdit(it, n), Written
 	}
-	n = max(old, offset+len(value))
-	spec, what := s.spec(it, 0), Written
-	if it.IsNil() {
-		what |= Made
-	}
-	spec.ValueLen = n
 	to, err := s.reserve(k, spec)
 	if err != nil {
 		return old, s.refused(err)
 	}
-	if old > 0 {
-		to.CopyValue(0, it)
-	}
-	for at := old; at < offset; {
-		b := to.Segment(at)
-		b = b[:min(len(b), offset-at)]
-		clear(b)
-		at += len(b)
-	}
-	to.WriteAt(value, offset)
-	to.SetEdited(true)
-	if l.Put(to, s.nowMS) == 0 {
+	to.Edit(it, patches)
+	if !l.PutEdited(to, s.nowMS, change) {
 		return old, ErrMemory
 	}
 	s.note(k, TypeString, what)

@@ -251,7 +251,7 @@ func TestOldPeersGetNothingNew(t *testing.T) {
 	c.call("hsetex", "timed", "ex", "100", "fields", "1", "a", "1")
 	payload := string(parseReply(c.call("dump", "timed")).Text)
 	c.call("hset", "h", "a", "1")
-	r.server.env.Store.SetOldPeers(true)
+	r.server.env.Store.SetOldPeers(true, true)
 	c.expect(refused, "hexpire", "h", "100", "fields", "1", "a")
 	c.expect(refused, "hgetex", "h", "ex", "100", "fields", "1", "a")
 	c.expect(refused, "hsetex", "h", "ex", "100", "fields", "1", "a", "2")

@@ -124,24 +124,37 @@ func promote(c *command.Call, key, b []byte, updates []update) error {
 	return r.storeDense(c, key, cachedCount(b))
 }
 
-// addDense adds the elements to a dense value without unpacking its registers.
+// addDense adds the elements to a dense value without unpacking its registers. If only a few registers change, it writes
+// only their bytes, which keeps the log short.
 func addDense(c *command.Call, key, b []byte) (changed bool, err error) {
+	var patches [16]object.Patch
+	n := 0
 	for _, element := range c.Args[2:] {
 		at, v := register(element)
 		if getDense(b, at) >= v {
 			continue
 		}
-		if !changed { // copy the value before the first change
+		if n == 0 { // copy the value before the first change
 			b = append(c.Scratch(denseSize)[:0], b...)
-			changed = true
 		}
 		setDense(b, at, v)
+		if n < len(patches) {
+			first, end := headSize+at*registerBits/8, headSize+((at+1)*registerBits+7)/8
+			patches[n] = object.Patch{Offset: first, Bytes: b[first:end]}
+		}
+		n++
 	}
-	if changed {
-		b[headSize-1] |= outdated
-		err = c.Space.SetString(key, b, object.KeepTTL)
+	if n == 0 {
+		return false, nil
 	}
-	return changed, err
+	b[headSize-1] |= outdated
+	if n >= len(patches) {
+		return true, c.Space.SetString(key, b, object.KeepTTL)
+	}
+	// The mark is written even if it was set, because a Redis replica caches a count of its own.
+	patches[n] = object.Patch{Offset: headSize - 1, Bytes: b[headSize-1 : headSize]}
+	_, err = c.Space.PatchString(key, patches[:n+1])
+	return true, err
 }
 
 func countAll(c *command.Call) {

@@ -1,6 +1,8 @@
 package strings
 
 import (
+	"slices"
+
 	"github.com/pandabeardb/panda/slab/object"
 	"github.com/pandabeardb/panda/wire/redis/command"
 	"github.com/pandabeardb/panda/wire/redis/resp"
@@ -68,8 +70,11 @@ func parseField(c *command.Call, kind, at []byte) (f field, ok bool) {
 func bitfield(c *command.Call)         { runFields(c, false) }
 func bitfieldReadOnly(c *command.Call) { runFields(c, true) }
 
+// stackSteps is the number of steps that need no allocation.
+const stackSteps = 8
+
 func runFields(c *command.Call, readOnly bool) {
-	steps, ok := parseFields(c, readOnly, make([]fieldStep, 0, 4))
+	steps, ok := parseFields(c, readOnly, make([]fieldStep, 0, stackSteps))
 	if !ok {
 		return
 	}
@@ -79,15 +84,8 @@ func runFields(c *command.Call, readOnly bool) {
 		c.Fail(err)
 		return
 	}
-	first, end := maxString, 0 // the range of bytes that the steps may change
-	for i := range steps {
-		if s := &steps[i]; s.change != fieldGet {
-			first, end = min(first, int(s.at>>3)), max(end, int(s.at+int64(s.bits)+7)>>3)
-		}
-	}
-	edited := window{v, first, c.Scratch(max(0, end-first))}
-	clear(edited.bytes[copy(edited.bytes, v.Range(first, min(end, v.Len()))):])
-	mark, changed := c.Mark(), end > v.Len()
+	edited := window{v, copyParts(c, v, steps, make([]object.Patch, 0, stackSteps))}
+	mark, changed := c.Mark(), edited.end() > v.Len()
 	c.Array(len(steps))
 	for i := range steps {
 		changed = steps[i].run(c, &edited) || changed
@@ -95,7 +93,7 @@ func runFields(c *command.Call, readOnly bool) {
 	if !changed {
 		return
 	}
-	if _, err := c.Space.SetRange(key, first, edited.bytes); err != nil {
+	if _, err := c.Space.PatchString(key, edited.parts); err != nil {
 		c.Buf = c.Buf[:mark]
 		c.Fail(err)
 		return
@@ -103,19 +101,62 @@ func runFields(c *command.Call, readOnly bool) {
 	c.Notify(command.ClassString, "setbit", key)
 }
 
-// A window is a string with a copy of the part that is being changed.
+// fieldBytesMax is the number of bytes that a field can touch.
+const fieldBytesMax = 9
+
+// copyParts copies the bytes that the steps may change. The parts are sorted and do not overlap. Fields can be far apart,
+// as in a Bloom filter, so the bytes between them are left out.
+func copyParts(c *command.Call, v object.String, steps []fieldStep, parts []object.Patch) []object.Patch {
+	room := c.Scratch(len(steps) * fieldBytesMax)
+	for i := range steps {
+		if s := &steps[i]; s.change != fieldGet {
+			parts = append(parts, object.Patch{Offset: int(s.at >> 3), Bytes: room[:(int(s.at&7)+int(s.bits)+7)>>3]})
+		}
+	}
+	slices.SortFunc(parts, func(a, b object.Patch) int { return a.Offset - b.Offset })
+	merged := parts[:0]
+	for i := 0; i < len(parts); {
+		first, end := parts[i].Offset, parts[i].Offset
+		for ; i < len(parts) && parts[i].Offset <= end; i++ {
+			end = max(end, parts[i].Offset+len(parts[i].Bytes))
+		}
+		b := room[:end-first]
+		clear(b[copy(b, v.Range(first, min(end, v.Len()))):])
+		merged, room = append(merged, object.Patch{Offset: first, Bytes: b}), room[len(b):]
+	}
+	return merged
+}
+
+// A window is a string with copies of the parts that are being changed.
 type window struct {
 	stored object.String
-	first  int
-	bytes  []byte
+	parts  []object.Patch
+}
+
+// end returns the offset that follows the last part, or 0.
+func (w *window) end() int {
+	if len(w.parts) == 0 {
+		return 0
+	}
+	last := w.parts[len(w.parts)-1]
+	return last.Offset + len(last.Bytes)
+}
+
+// from returns the copied bytes from an offset to the end of their part, or nil if the offset is in no part.
+func (w *window) from(offset int) []byte {
+	i, _ := slices.BinarySearchFunc(w.parts, offset, func(p object.Patch, offset int) int { return p.Offset + len(p.Bytes) - 1 - offset })
+	if i == len(w.parts) || offset < w.parts[i].Offset {
+		return nil
+	}
+	return w.parts[i].Bytes[offset-w.parts[i].Offset:]
 }
 
 // byteAt returns a byte of the changed string. Beyond its end there are zeros.
 func (w *window) byteAt(i int) byte {
-	switch {
-	case i >= w.first && i-w.first < len(w.bytes):
-		return w.bytes[i-w.first]
-	case i < w.stored.Len():
+	if b := w.from(i); b != nil {
+		return b[0]
+	}
+	if i < w.stored.Len() {
 		return w.stored.Piece(i)[0]
 	}
 	return 0
@@ -219,9 +260,9 @@ func (f *field) extend(v uint64) int64 {
 }
 
 func (f *field) write(w *window, v int64) {
-	b := w.bytes
+	b := w.from(int(f.at >> 3))
 	for i := range int64(f.bits) {
-		at := f.at + i - int64(w.first)*8
+		at := f.at&7 + i
 		mask := byte(0x80) >> (at & 7)
 		if uint64(v)>>(int64(f.bits)-1-i)&1 != 0 {
 			b[at>>3] |= mask
