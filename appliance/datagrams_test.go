@@ -14,6 +14,7 @@ import (
 	"github.com/pandabeardb/panda/cluster/route"
 	"github.com/pandabeardb/panda/internal/ports"
 	"github.com/pandabeardb/panda/internal/testenv"
+	"github.com/pandabeardb/panda/wire/redis/redistest"
 )
 
 // askDatagram sends a version request to an address.
@@ -184,4 +185,17 @@ func TestDatagramsChangeOnlyOwnKeys(t *testing.T) {
 	}
 	exchange(t, dial(t, replica.Addrs()[0]), "set k 0 0 3\r\nnew\r\n", "STORED\r\n")
 	testenv.Await(t, "the owner's change on the replica", func() bool { return answers(replica, "get k\r\n", "new") })
+}
+
+func TestDatagramFlushesOnTheOnlyOwner(t *testing.T) {
+	nodes := startOneOwner(t, "", func(c *redistest.Client) { c.Call("set", "k", "1") }, "memcache.udp_port", "-1")
+	ask := func(n *Node, request string) string { return sendDatagram(t, datagramAddrs(n)[0], request) }
+	testenv.Await(t, "the key on the replica", func() bool { return strings.Contains(ask(nodes[1], "get k\r\n"), "VALUE") })
+	if got := ask(nodes[1], "flush_all\r\n"); !strings.Contains(got, "use TCP") {
+		t.Errorf("the replica answers %q", got)
+	}
+	if got := ask(nodes[0], "flush_all\r\n"); !strings.Contains(got, "OK") {
+		t.Fatalf("the owner answers %q", got)
+	}
+	testenv.Await(t, "the flush on the replica", func() bool { return !strings.Contains(ask(nodes[1], "get k\r\n"), "VALUE") })
 }
