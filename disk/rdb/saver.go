@@ -204,14 +204,18 @@ func (s *Saver) save(p *Pass, locked bool, rest func()) error {
 	return err
 }
 
-// Reload writes a dump to memory and restores every key from it. The caller must have locked all keys of the Space.
-func (k *Keyspace) Reload(s *object.Space) error {
+// Reload writes a dump to memory and restores the selected keys from it. The caller must have locked all keys of the
+// Space.
+func (k *Keyspace) Reload(s *object.Space, selects func(name []byte) bool) error {
 	var dump bytes.Buffer
 	if err := k.Begin(&dump, true).Finish(true, func(int64, Progress) bool { return true }); err != nil {
 		return err
 	}
 	r, err := NewReader(&dump, nil)
 	for err == nil && r.Next() {
+		if !selects(r.Name) {
+			continue
+		}
 		s.Select(r.DB)
 		if err = r.Restore(s); err == nil {
 			err = s.End()

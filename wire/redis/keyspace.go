@@ -199,17 +199,21 @@ func (w *worker) flush(databases []uint16) error {
 		w.space.LockEvery(w.call.NowMS)
 		defer w.unlock(nil)
 	}
-	flush := w.space.Flush
-	if w.server.hasOneOwner() {
-		flush = w.space.FlushInPlace
-	}
 	w.resolveChanges()
-	err := flush(databases...)
+	err := w.removeAll(databases)
 	w.space.Select(w.current.db)
 	w.made.Add(1)
 	w.emptied = w.server.tracking.Any() || w.server.tracking.Size() > 0
 	w.serveDatabases(databases...)
 	return err
+}
+
+// removeAll empties databases in a way that reaches the cluster's replicas. All keys are locked.
+func (w *worker) removeAll(databases []uint16) error {
+	if w.server.hasOneOwner() {
+		return w.space.FlushInPlace(databases...)
+	}
+	return w.space.Flush(databases...)
 }
 
 func swapDB(c *command.Call) {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/pandabeardb/panda/disk/dio"
 	"github.com/pandabeardb/panda/disk/rdb"
+	"github.com/pandabeardb/panda/slab/slots"
 	"github.com/pandabeardb/panda/wire/redis/command"
 )
 
@@ -31,7 +32,7 @@ func debugReload(c *command.Call) {
 		saver := w.server.env.Saver
 		if saver == nil {
 			k := w.server.dumped()
-			err = k.Reload(w.space)
+			err = k.Reload(w.space, w.ownKeys())
 		} else {
 			if save {
 				err = saver.Save(true)
@@ -47,6 +48,13 @@ func debugReload(c *command.Call) {
 		return
 	}
 	c.OK()
+}
+
+// ownKeys returns a filter for the keys that this node owns now. A dump also has the node's replicas. Restoring one would
+// give it a stamp that hides its owner's next changes.
+func (w *worker) ownKeys() func(name []byte) bool {
+	owns, _ := w.ownSlots()
+	return func(name []byte) bool { return owns == nil || owns(slots.Of(name)) }
 }
 
 var errKeyExists = errors.New("a key in the dump already exists")
@@ -70,13 +78,17 @@ func (w *worker) load(saver *rdb.Saver, flush, merge bool) error {
 	if err != nil {
 		return err
 	}
+	wasOwn := w.ownKeys()
 	if flush {
 		w.emptied = w.server.tracking.Any()
-		if err := w.space.Flush(w.server.allDatabases()...); err != nil {
+		if err := w.removeAll(w.server.allDatabases()); err != nil {
 			return err
 		}
 	}
-	for r.Next() {
+	for isOwn := w.ownKeys(); r.Next(); {
+		if !isOwn(r.Name) && !wasOwn(r.Name) { // a slot may have moved during the flush
+			continue
+		}
 		w.space.Select(r.DB)
 		if !flush && !merge && w.space.Exists(r.Name) {
 			return errKeyExists
