@@ -217,7 +217,8 @@ func (s *redisSession) hasMoved(nowMS int64) bool {
 	row, table := s.localSession.Command(args), s.cluster.env.Router.Load()
 	keys, ok := row.AppendKeys(s.keys[:0], args)
 	s.keys = keys
-	if !ok || len(keys) == 0 || table == nil || table.Owner(route.Slot(args[keys[0].Arg])) == s.cluster.env.Self() || !s.localSession.GiveUp() {
+	isAway := func(k command.KeyRef) bool { return table.Owner(route.Slot(args[k.Arg])) != s.cluster.env.Self() }
+	if !ok || table == nil || !slices.ContainsFunc(keys, isAway) || !s.localSession.GiveUp() { // the keys are in several slots if it blocked before the node joined
 		return false
 	}
 	s.blocked.args = resolved
@@ -261,6 +262,8 @@ type watch struct {
 	slot  uint16
 	away  *link.Client // connection to the keys' owner; nil: this node owns them
 	lost  bool         // it is no longer known whether a key has changed
+
+	isUnrouted bool // the client watches keys from before the node joined, which the other fields do not cover
 }
 
 // relayWatch sends WATCH to the keys' owner, if that is another node.
@@ -321,8 +324,8 @@ func (s *redisSession) execWatched(table *route.Table, out *wire.Out) (done, kno
 }
 
 // abortedExecReply returns EXEC's reply when a watched key has changed.
-func (p *part) abortedExecReply() []byte {
-	w := resp.Writer{RESP3: Protocol(p.target.Protocol) == Redis3}
+func abortedExecReply(isRESP3 bool) []byte {
+	w := resp.Writer{RESP3: isRESP3}
 	w.NullArray()
 	return w.Buf
 }

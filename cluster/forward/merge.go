@@ -175,7 +175,7 @@ func (p *part) redisError() []byte {
 	case p.call.State == link.Failed:
 		return []byte(redisBroken)
 	case p.once && p.call.State != link.Answered && p.call.State != link.Closed:
-		return p.abortedExecReply()
+		return abortedExecReply(Protocol(p.target.Protocol) == Redis3)
 	case p.call.State == link.Moved || p.call.State == link.Unsent || len(reply) == 0:
 		return []byte(redisAway)
 	case bytes.HasPrefix(reply, []byte("-ERR unknown command '"+command.AsUser)):

@@ -53,6 +53,7 @@ type LocalRedisSession interface {
 	DropsReply() bool // CLIENT REPLY suppresses the reply to the next request
 	ReplyDropped()    // that request was handled without the local session
 
+	Transaction() (isOpen, watches bool) // the client has sent MULTI; it watches keys
 	HasFailedTransaction() bool          // a request since MULTI was refused
 	MayRunQueued() bool                  // the user's current ACL allows all requests since MULTI
 	Command(args [][]byte) *command.Spec // the command of a request; nil: unknown
@@ -103,6 +104,7 @@ type redisSession struct {
 	lastExecSlots []uint16     // of the last transaction
 	routedBy      *route.Table // the table by which the last request was routed
 	multiFailed   bool         // a request since MULTI was refused
+	wasUnrouted   bool         // the local session has received requests without a slot table; see joined.go
 	silent        bool         // the current request gets no reply
 	proxy         bool         // the client sees one keyspace
 	relay         *relay
@@ -117,19 +119,13 @@ func (c *Cluster) OpenRedis(env *RedisEnv, loop int, peer wire.Peer) wire.Sessio
 	return &redisSession{cluster: c, env: env, peer: peer, localSession: local, current: local, proxy: env.Proxy(), relay: c.newRelay(loop, peer)}
 }
 
-// passesThrough reports whether all input goes to the local session: the node is not in a cluster, or was not in one
-// when the request began.
-func (s *redisSession) passesThrough() bool {
-	return (s.cluster.env.Self() == 0 || s.localSession.Partial()) && len(s.localInput) == 0 && !s.input.Partial()
-}
-
 // Feed implements wire.Session.
 func (s *redisSession) Feed(in []byte, out *wire.Out) (n int, next wire.Next) {
 	if s.isWhole() {
 		return s.feedWhole(in, out)
 	}
 	if s.whole.used = true; s.passesThrough() {
-		return s.localSession.Feed(in, out)
+		return s.feedUnrouted(in, out)
 	}
 	if s.relay.waits {
 		s.hasUnread = s.hasUnread || len(in) > 0
@@ -251,7 +247,11 @@ func (s *redisSession) dispatch(args [][]byte, out *wire.Out) {
 		s.pending = cloneArgs(args)
 		return
 	}
-	s.routedBy = table
+	if s.routedBy = table; table == nil {
+		s.wasUnrouted = true
+	} else if s.wasUnrouted {
+		s.beginRouting()
+	}
 	row := s.localSession.Command(args)
 	relays := row != nil && (s.proxy || !s.multi && (row.Name == "publish" || row.Name == "dbsize")) // Redis Cluster broadcasts PUBLISH, too
 	if relays && s.localSession.Known() && s.tryRelay(row, args, out) {
@@ -292,7 +292,9 @@ func (s *redisSession) dispatch(args [][]byte, out *wire.Out) {
 		}
 		refusal := redisAbort
 		if !s.multiFailed && !s.localSession.HasFailedTransaction() {
-			refusal = s.redirectExec()
+			if refusal = s.redirectExec(); s.relay.watch.isUnrouted {
+				refusal = string(abortedExecReply(s.localSession.Modern()))
+			}
 		}
 		if s.lastExecSlots = append(s.lastExecSlots[:0], s.execSlots...); s.relay.node != 0 && s.proxy {
 			s.lastExecSlots = append(s.lastExecSlots, s.relay.slot)

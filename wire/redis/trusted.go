@@ -50,6 +50,9 @@ func (s *session) May(args [][]byte) bool {
 	return s.refusal == ""
 }
 
+// Transaction reports whether the client has sent MULTI, and whether it watches keys.
+func (s *session) Transaction() (isOpen, watches bool) { return s.tx != nil, len(s.watched) > 0 }
+
 // HasFailedTransaction reports whether a request since MULTI was refused.
 func (s *session) HasFailedTransaction() bool { return s.tx != nil && s.tx.failed }
 
