@@ -211,3 +211,18 @@ func TestOptimizerOracle(t *testing.T) {
 		}
 	}
 }
+
+// Without hash keys, the join would compare every pair of rows.
+func TestNullSafeJoinIsHashed(t *testing.T) {
+	s := newHouse(t).guest("test")
+	s.run("CREATE TABLE t (a INT, b VARCHAR(9))", "")
+	s.run("INSERT INTO t VALUES (NULL, NULL), (NULL, 'x'), (0, NULL), (0, '')", "")
+	for i := range 8 {
+		s.run(fmt.Sprintf("INSERT INTO t SELECT IFNULL(a, 0) + %d, IF(a IS NULL, CONCAT('n', IFNULL(b, '')), b) FROM t", 1<<i), "")
+	}
+	const query = "SELECT COUNT(*) FROM t x JOIN t y ON x.a <=> y.a AND x.b <=> y.b"
+	s.run(query, "1024\n")
+	if plan := sqltest.Run(s.Session, "EXPLAIN ANALYZE "+query); !strings.Contains(plan, "Hash table lookup") {
+		t.Error(plan)
+	}
+}

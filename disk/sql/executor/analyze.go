@@ -204,6 +204,9 @@ func (w *treeWriter) describeOperator(s *planner.Select, op planner.Operator) st
 	case *planner.BlockJoin:
 		return "Block nested loop join"
 	case *planner.HashLookup:
+		if len(op.Keys) == 0 {
+			return "Hash table scan"
+		}
 		return "Hash table lookup"
 	case *planner.SortRows:
 		return "Sort rows by " + w.formatKeys(op.Keys)

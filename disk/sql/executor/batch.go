@@ -70,7 +70,7 @@ func (p *pipeline) pushKeyFilters(join *planner.NestedLoop) {
 	h := p.holders[at].(*hashLookup)
 	for _, k := range h.op.Keys {
 		build, probe := integerColumn(k.Build), integerColumn(k.Probe)
-		if build == nil || probe == nil {
+		if build == nil || probe == nil || k.NullSafe {
 			continue
 		}
 		if sc := p.scannerOf(silentSource(join.Outer, probe.Row)); sc != nil {

@@ -62,7 +62,8 @@ func (h *hashLookup) probe() bool {
 	return more
 }
 
-// hash returns the hash of the keys on the build side or on the probe side. A key with a NULL equals no other.
+// hash returns the hash of the keys on the build side or on the probe side. A key with a NULL equals no other,
+// unless it is compared with <=>.
 func (h *hashLookup) hash(build bool) (key uint64, null bool) {
 	defer h.ctx.Release(h.ctx.Mark())
 	for i := range h.op.Keys {
@@ -72,7 +73,7 @@ func (h *hashLookup) hash(build bool) (key uint64, null bool) {
 			e = k.Build
 		}
 		value, null := k.Hasher.Hash(h.ctx, e)
-		if null {
+		if null && !k.NullSafe {
 			return 0, true
 		}
 		key = eval.CombineHash(key, value)

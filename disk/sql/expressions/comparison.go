@@ -123,7 +123,12 @@ func (c *Comparison) Operands() []eval.Expression { return []eval.Expression{c.X
 func (c *Comparison) Type() *values.Type          { return c.typ }
 
 // Hasher returns a hash function under which equal operands have the same hash, if such a function exists.
-func (c *Comparison) Hasher() (eval.Hasher, bool) { return c.comparator.Hasher(c.X, c.Y) }
+func (c *Comparison) Hasher() (eval.Hasher, bool) {
+	if c.Op == ast.OpNullSafeEqual && c.comparator.Mode == eval.AsDoubles { // <=> converts its operands in another way
+		return eval.Hasher{}, false
+	}
+	return c.comparator.Hasher(c.X, c.Y)
+}
 
 // ComparedOperands returns the operands, which may be rows. If the result is NULL, then one of them is NULL.
 func (c *Comparison) ComparedOperands() []eval.Expression { return c.Operands() }

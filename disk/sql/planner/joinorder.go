@@ -272,7 +272,7 @@ func (a *AccessPath) changesBetweenRuns() (changes bool) {
 // the set `available`.
 func (r *relation) equiJoin(c *predicate, available TableSet) (own, other eval.Expression) {
 	equal, ok := c.expr.(*expressions.Comparison)
-	if !ok || equal.Op != ast.OpEqual || !c.stable {
+	if !ok || equal.Op != ast.OpEqual && equal.Op != ast.OpNullSafeEqual || !c.stable {
 		return nil, nil
 	}
 	for _, sides := range [...][2]eval.Expression{{equal.X, equal.Y}, {equal.Y, equal.X}} {
@@ -288,8 +288,9 @@ func (r *relation) equiJoin(c *predicate, available TableSet) (own, other eval.E
 func (r *relation) hashKeys(available TableSet) (keys []HashKey) {
 	for _, c := range r.predicates {
 		if own, other := r.equiJoin(c, available); own != nil && c.cost == 0 {
-			if hasher, ok := c.expr.(*expressions.Comparison).Hasher(); ok {
-				keys = append(keys, HashKey{own, other, hasher})
+			equal := c.expr.(*expressions.Comparison)
+			if hasher, ok := equal.Hasher(); ok {
+				keys = append(keys, HashKey{own, other, hasher, equal.Op == ast.OpNullSafeEqual})
 			}
 		}
 	}

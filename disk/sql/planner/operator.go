@@ -115,6 +115,7 @@ func (h *HashLookup) Inputs() []Operator { return []Operator{h.Build} }
 type HashKey struct {
 	Build, Probe eval.Expression
 	Hasher       eval.Hasher
+	NullSafe     bool // NULL equals NULL, as with <=>
 }
 
 // SortRows sorts joined rows before the select list is evaluated, and before further tables are joined.
