@@ -116,11 +116,11 @@ func (l *Locked) RestoreWrite(it Item, patches []Patch, c *Change, nowMS int64) 
 	}
 	length := it.ValueLen()
 	spec, to := l.SpecForEdit(it, PatchedLen(length, patches)), c.item
-	if !to.IsNil() && c.Spec.inheritedRuns == 0 { // such an item always suits, so brief pins cannot cause endless retries
+	if !to.IsNil() && c.wanted.inheritedRuns == 0 { // such an item always suits, so brief pins cannot cause endless retries
 		spec.inheritedRuns = 0
 	}
-	if to.IsNil() || c.Spec != spec {
-		c.Spec = spec
+	if to.IsNil() || c.wanted != spec {
+		c.wanted = spec
 		return errNeedsCopy
 	}
 	switch err := to.loadValue(it); {
@@ -157,7 +157,7 @@ func (h *Handle) restoreObject(c *Change, nowMS int64) (err error) {
 		switch err = h.s.objects.Restore(h, c, nowMS); err {
 		case errNeedsCopy: // the items of a locked shard could not make room
 			h.discardCopy(c)
-			if c.item, err = h.Reserve(&c.Key, c.Spec); err != nil {
+			if c.item, err = h.Reserve(&c.Key, c.wanted); err != nil {
 				return err
 			}
 		case errReread:

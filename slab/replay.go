@@ -91,6 +91,7 @@ type Change struct {
 	Past
 
 	item    Item   // the item reserved for a KindSet, or for RestoreWrite
+	wanted  Spec   // the item that RestoreWrite has asked for
 	bits    uint32 // the bits of that item
 	rereads uint8  // how many of rereadPauses have passed
 }

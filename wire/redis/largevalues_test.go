@@ -16,10 +16,13 @@ import (
 type follower struct {
 	source, target *rig
 	queue          *effects.Queue
+	players        *effects.Players
 }
 
 func newFollower(t *testing.T) *follower {
-	f := &follower{newRigWith(t, 64<<20, true), newRigWith(t, 64<<20, true), effects.NewQueue(64<<20, nil)}
+	f := &follower{source: newRigWith(t, 64<<20, true), target: newRigWith(t, 64<<20, true), queue: effects.NewQueue(64<<20, nil)}
+	store := f.target.server.env.Store
+	f.players = effects.NewPlayers(store, f.source.nowMS, store.Handle(0))
 	f.source.server.env.Effects.Follow(f.queue)
 	return f
 }
@@ -27,10 +30,9 @@ func newFollower(t *testing.T) *follower {
 // catchUp returns the size of the records that it has applied.
 func (f *follower) catchUp(t *testing.T) (size int) {
 	f.source.server.env.Effects.Flush()
-	store := f.target.server.env.Store
 	for _, records, _ := f.queue.Next(); records != nil; _, records, _ = f.queue.Next() {
 		size += len(records)
-		if err := effects.NewPlayers(store, f.source.nowMS, store.Handle(0)).Play(records, true); err != nil {
+		if err := f.players.Play(records, true); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -66,6 +68,20 @@ func TestSmallChangeOfLargeValueLogsLittle(t *testing.T) {
 		if have, want := f.target.dial().call("debug", "digest"), c.call("debug", "digest"); have != want {
 			t.Errorf("the copy differs after %q", changes)
 		}
+	}
+}
+
+// The players reuse the memory of a change. A later value must not expect runs from a predecessor, as an append does.
+func TestFollowerStoresLongValueAfterAppend(t *testing.T) {
+	f := newFollower(t)
+	c := f.source.dial()
+	long := strings.Repeat("a", 100_000) + strings.Repeat("b", 100_000)
+	for _, request := range [][]string{{"set", "k", long}, {"append", "k", "x"}, {"set", "other", long}} {
+		c.call(request...)
+		f.catchUp(t)
+	}
+	if f.target.dial().call("get", "other") != c.call("get", "other") {
+		t.Error("the follower has another value")
 	}
 }
 
