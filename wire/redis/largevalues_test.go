@@ -85,6 +85,22 @@ func TestFollowerStoresLongValueAfterAppend(t *testing.T) {
 	}
 }
 
+// A key that changed during the dump is sent as it is afterwards. If it is gone by then, an older change must not create it.
+func TestAppendDoesNotCreateKeyOnRedisReplica(t *testing.T) {
+	r := newRigWith(t, 16<<20, true)
+	feed := replication.NewFeed(r.server.env.Effects, r.server.env.Objects.Databases, 256<<20, func() {})
+	c := r.dial()
+	c.call("set", "k", strings.Repeat("a", 2000))
+	replicatedCommands(t, r, feed)
+	feed.Dumped()
+	c.call("append", "k", "x")
+	r.server.env.Effects.Flush()
+	c.call("del", "k")
+	if text := commandsText(replicatedCommands(t, r, feed)); strings.Contains(text, "SETRANGE") || !strings.Contains(text, "DEL") {
+		t.Errorf("the replica gets:\n%s", text)
+	}
+}
+
 // TestEditsOfLongStrings compares a server, its follower and its Redis replica with a Redis that runs the same commands.
 // Until the follower catches up, the log pins a value that it has recorded whole.
 func TestEditsOfLongStrings(t *testing.T) {

@@ -289,8 +289,7 @@ func (f *Feed) sendWhole(s *object.Space, nowMS int64, most int) error {
 		v, err := s.View(name), error(nil)
 		switch {
 		case v == nil:
-			delete(f.held, k)
-			f.command(db, "DEL", name)
+			f.sendAbsent(db, k, name)
 		case !v.HasString():
 			most -= flashReadBytes
 			err = f.sendFromFlash(db, k, v)
@@ -312,12 +311,17 @@ func (f *Feed) sendWhole(s *object.Space, nowMS int64, most int) error {
 	return nil
 }
 
+// sendAbsent removes a key that the store no longer has.
+func (f *Feed) sendAbsent(db int, k key, name []byte) {
+	f.held[k] = &held{absent: true, group: f.stream.Open()}
+	f.command(db, "DEL", name)
+}
+
 // sendFromFlash sends a string that is on flash. A value that flash has dropped counts as evicted. The key is locked.
 func (f *Feed) sendFromFlash(db int, k key, v *object.View) error {
 	switch value, err := v.ReadString(nil); {
 	case errors.Is(err, slab.ErrLost):
-		delete(f.held, k)
-		f.command(db, "DEL", v.Name)
+		f.sendAbsent(db, k, v.Name)
 	case err != nil:
 		return err
 	default:

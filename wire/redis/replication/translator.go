@@ -33,6 +33,7 @@ type held struct {
 	group  record.Group // the latest group that contains any of those changes
 	length int          // of a list
 	stream *streamHeld
+	absent bool // the key was gone when it was to be sent whole, and its earlier changes may still arrive
 }
 
 const (
@@ -205,6 +206,9 @@ func (t *translator) change(db int, k key, r *record.Record) bool {
 			return true
 		}
 		h = nil
+	}
+	if h != nil && h.absent { // the commands would create the key with only a part of its value
+		return false
 	}
 	return t.steps(db, k, h, r)
 }
