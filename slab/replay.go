@@ -89,6 +89,8 @@ type Change struct {
 	Key  Key
 	Kind Kind
 	Past
+	// Salvaging means that earlier changes may be lost for good, so a write into a string applies even if it does not fit.
+	Salvaging bool
 
 	item    Item   // the item reserved for a KindSet, or for RestoreWrite
 	wanted  Spec   // the item that RestoreWrite has asked for

@@ -83,6 +83,49 @@ func TestSalvageOfContainers(t *testing.T) {
 	}
 }
 
+// The writes that follow a lost append keep their offsets, and zeros replace the lost bytes.
+func TestSalvageOfLongStrings(t *testing.T) {
+	for _, offsets := range [][]int{{2000, 2004, 2008}, {2000, 2000}} { // appends, and a write into the lost bytes
+		disk := diotest.New()
+		c := testConfig(disk, ModeLog, FsyncAlways)
+		r := openContainers(t, c)
+		key, start := []byte("string"), strings.Repeat("x", 2000)
+		write := func(offset int, text string) {
+			s := r.node.Spaces[0]
+			r.k.Loop(0).BeginTurn()
+			s.Lock(key, objecttest.NowMS)
+			if _, err := s.SetRange(key, offset, []byte(text)); err != nil {
+				t.Error(err)
+			}
+			s.Unlock()
+			r.wait(0)
+		}
+		write(0, start)
+		write(offsets[0], "lost")
+		want := start + strings.Repeat("\x00", offsets[1]-len(start))
+		for _, offset := range offsets[1:] {
+			write(offset, "kept")
+			want += "kept"
+		}
+		if err := r.k.Close(); err != nil {
+			t.Fatal(err)
+		}
+		damageText(t, disk, "lost")
+		var reports string
+		c.Salvage = func(err error) { reports += err.Error() }
+		r = openContainers(t, c)
+		s := r.node.Spaces[0]
+		s.Lock(key, objecttest.NowMS)
+		if have, _, _ := s.ReadString(key); string(have) != want || !strings.Contains(reports, `"string"`) {
+			t.Errorf("the string ends in %q; the reports are: %s", bytes.TrimLeft(have, "x"), reports)
+		}
+		s.Unlock()
+		if err := r.k.Close(); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
 func TestSalvageKeepsTheIntactSnapshot(t *testing.T) {
 	disk := diotest.New()
 	c := testConfig(disk, ModeSnapshot, FsyncNo)

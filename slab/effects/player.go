@@ -316,7 +316,7 @@ func (q *player) change(c *slab.Change, r *record.Record) error {
 		return fmt.Errorf("%w: key %q does not belong to slot %d", ErrForeign, r.Key, r.Stamp&slotMask)
 	}
 	c.Kind, c.Stamp, c.Marks, c.Value = kindOf(r.Kind), r.Stamp, slab.Marks(r.Bits), r.Value
-	c.Packed = r.Type == record.TypePacked
+	c.Packed, c.Salvaging = r.Type == record.TypePacked, q.misfit != nil
 	c.Spec.Flags, c.Spec.ExpiresAtMS, c.Spec.CAS = r.Flags, r.ExpiryMS, r.CAS
 	return nil
 }

@@ -213,12 +213,11 @@ func (s *Space) restoreNew(change *slab.Change) error {
 // restoreWrite writes into a string.
 func (s *Space) restoreWrite(l *slab.Locked, it slab.Item, change *slab.Change) error {
 	r := reader{rest: change.Value[changeHead:]}
-	lengthMax, patches := it.ValueLen(), make([]slab.Patch, 0, 16)
-	if len(r.rest) > 0 && r.rest[0] == stepLength {
+	length, patches := it.ValueLen(), make([]slab.Patch, 0, 16)
+	fits, mayGrow := true, len(r.rest) > 0 && r.rest[0] == stepLength
+	if mayGrow {
 		r.byte()
-		if lengthMax = max(lengthMax, maxString); r.number() != it.ValueLen() {
-			return ErrDamaged
-		}
+		fits = r.number() == length
 	}
 	for len(r.rest) > 0 {
 		if r.byte() != stepWrite {
@@ -226,10 +225,15 @@ func (s *Space) restoreWrite(l *slab.Locked, it slab.Item, change *slab.Change) 
 		}
 		patches = append(patches, slab.Patch{Offset: r.number(), Bytes: r.string()})
 	}
-	if r.damaged || len(patches) == 0 || slab.PatchedLen(0, patches) > lengthMax {
+	end := slab.PatchedLen(0, patches)
+	fits = fits && (mayGrow || end <= length)
+	if r.damaged || len(patches) == 0 || end > max(length, maxString) || !fits && !change.Salvaging {
 		return ErrDamaged
 	}
-	return l.RestoreWrite(it, patches, change, s.nowMS)
+	if err := l.RestoreWrite(it, patches, change, s.nowMS); err != nil || fits {
+		return err
+	}
+	return ErrDamaged
 }
 
 // reader reads a change's steps.
