@@ -94,7 +94,7 @@ func TestDataFolderRefusals(t *testing.T) {
 		}, []string{"KEYSPACE file is damaged (the data folder must be empty or contain only panda's files", "persist.salvage"}},
 		"damaged": {func(t *testing.T, folder string) {
 			change(t, theLog(t, folder), dio.BlockSize+55, "x") // a zero; the time that follows could contain any byte
-		}, []string{".log, offset 4096", "(persist.salvage = true loads the intact parts; copy the folder first)"}},
+		}, []string{".log, offset 4096", "(persist.salvage = true loads the intact parts; copy the folder first; in a cluster"}},
 		"a file": {func(t *testing.T, folder string) {
 			if err := os.RemoveAll(folder); err != nil {
 				t.Fatal(err)
