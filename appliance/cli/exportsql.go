@@ -119,8 +119,8 @@ func (e *exporter) view(out *exportStream, v *exportView) error {
 	out.WriteByte('\n')
 	create := frm.AppendCreateView(nil, v.View, v.name.Schema, v.name.Table)
 	if info, ok := collation.Lookup(collation.ByName(v.ConnectionCollation)); ok {
-		if needsOwnCharset(create, info) { // PREPARE converts the statement to the connection's character set
-			fmt.Fprintf(out, "SET @view = %s;\n", appendSQL(nil, create))
+		if text := frm.HexIntroduced(create); needsOwnCharset(text, info) { // PREPARE converts the statement to the connection's character set
+			fmt.Fprintf(out, "SET @view = %s;\n", appendSQL(nil, text))
 			create = fmt.Appendf(nil, "SET character_set_client = %s;\nPREPARE view FROM @view;\nEXECUTE view;\nSET character_set_client = utf8mb4", info.Charset)
 		}
 		fmt.Fprintf(out, "SET @collation = @@collation_connection, collation_connection = '%s';\n", info.Name)

@@ -19,6 +19,18 @@ var (
 	viewUnquoter = strings.NewReplacer(`\\`, "\\", `\'`, "'", `\n`, "\n", `\r`, "\r", `\0`, "\x00", `\Z`, "\x1a")
 )
 
+// HexIntroduced rewrites the non-ASCII literals of a view that have an introducer in hexadecimal, so that a conversion of
+// the statement to another character set keeps their bytes.
+func HexIntroduced(create []byte) []byte {
+	return viewParts.ReplaceAllFunc(create, func(part []byte) []byte {
+		if part[0] != '_' || !bytes.ContainsFunc(part, func(r rune) bool { return r >= utf8.RuneSelf }) {
+			return part
+		}
+		introducer, text, _ := strings.Cut(string(part[:len(part)-1]), "'")
+		return fmt.Appendf(nil, "%s 0x%X", introducer, viewUnquoter.Replace(text))
+	})
+}
+
 // Text returns the view's query in UTF-8. MySQL stores names in the client's character set and string literals in the
 // connection's character set. Panda stores names in UTF-8 and literals in the client's character set; in views that
 // Panda wrote, Query equals Body. An introducer overrides the character set of a literal.
