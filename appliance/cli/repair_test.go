@@ -2,8 +2,10 @@ package cli
 
 import (
 	"bytes"
+	"errors"
 	"os"
 	"path/filepath"
+	"syscall"
 	"testing"
 
 	"github.com/pandabeardb/panda/wire/compat/mysqld"
@@ -58,6 +60,35 @@ func TestRepairsKeepOrReportRows(t *testing.T) {
 		}
 	}
 
-	must(os.WriteFile(file("s#repaired.MYD"), nil, 0o660)) // as a killed repair leaves it
+	for _, name := range []string{"s#repaired.MYD", "s#repaired.MYI", "renamed#repaired.MYD"} { // as killed repairs leave them
+		must(os.WriteFile(file(name), nil, 0o660))
+	}
+	run(0, "", "drop table d.s")
+	if left, _ := filepath.Glob(file("s#*")); len(left) > 0 {
+		t.Errorf("DROP TABLE has left %v", left)
+	}
 	run(0, "", "drop database d")
+}
+
+// The server must be able to open the files of a repair that root has not completed.
+func TestInterruptedRepairKeepsTheOwner(t *testing.T) {
+	if os.Geteuid() != 0 {
+		t.Skip("only root can give files away")
+	}
+	const owner = 12345
+	dir := t.TempDir()
+	s := mysqld.StartPanda(t, dir)
+	s.Must("create database d; create table d.t engine=myisam select 1 a")
+	s.Stop()
+	index, data := filepath.Join(dir, "d/t.MYI"), filepath.Join(dir, "d/t.MYD")
+	err := errors.Join(os.Chown(dir, owner, owner), os.Chown(data, owner, owner), os.Remove(index), os.Mkdir(index, 0o700)) // the last rename fails
+	if err != nil {
+		t.Fatal(err)
+	}
+	expectOutput(t, 1, "the old data file is kept", "check", dir, "d.t", "--repair")
+	for _, name := range []string{data, filepath.Join(dir, "d/t#repaired.MYI")} {
+		if info, err := os.Stat(name); err != nil || info.Sys().(*syscall.Stat_t).Uid != owner {
+			t.Errorf("%s has another owner (%v)", name, err)
+		}
+	}
 }

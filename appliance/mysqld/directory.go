@@ -94,6 +94,7 @@ func (c *Config) directoryOptions() datadir.Options {
 	_, o.RequirePersonality = c.given[personalityOption]
 	recovery, _ := c.text("myisam_recover_options")
 	o.ForceMyISAMRepair = strings.Contains(strings.ToUpper(recovery), "FORCE")
+	o.BackUpMyISAM = strings.Contains(strings.ToUpper(recovery), "BACKUP")
 	o.RollBackPrepared = strings.EqualFold(c.given["tc_heuristic_recover"].Value, "ROLLBACK")
 	o.LogFiles = int(min(max(c.number("innodb_log_files_in_group"), logFilesMin), logFilesMax))
 	if bytes := cmp.Or(c.number("innodb_redo_log_capacity")/int64(o.LogFiles), c.number("innodb_log_file_size")); bytes > 0 {

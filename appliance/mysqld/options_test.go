@@ -45,7 +45,7 @@ func TestDebianOptions(t *testing.T) {
 		t.Fatal(exit)
 	}
 	if c.DataDir != "/var/lib/mysql" || c.Port != 3307 || c.User != "mysql" || c.Socket != "/var/run/mysqld/mysqld.sock" ||
-		strings.Join(c.Hosts, " ") != "127.0.0.1" || c.directoryOptions().PoolBytes != 64<<20 || len(c.Warnings) != 1 { // the warning is about the option nosuch
+		strings.Join(c.Hosts, " ") != "127.0.0.1" || c.directoryOptions().PoolBytes != 64<<20 || !c.directoryOptions().BackUpMyISAM || len(c.Warnings) != 1 { // the warning is about the option nosuch
 		t.Fatalf("%+v", c)
 	}
 	if c, exit := Read([]string{"--defaults-file=" + file, "--print-defaults", "--nosuch"}); exit != nil || !slices.Contains(c.Defaults, "--datadir=/var/lib/mysql") ||

@@ -10,7 +10,6 @@ import (
 	"path/filepath"
 	"strings"
 	"syscall"
-	"time"
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/dio"
@@ -166,7 +165,7 @@ func (c *Checker) Repair(t *disk.Table) (notes []string, err error) {
 	if err != nil {
 		return nil, err
 	}
-	engine := myisam.Open(folder, myisam.Options{Write: true})
+	engine := myisam.Open(withOwner(folder, c.dir.path), myisam.Options{Write: true})
 	defer func() { err = errors.Join(err, engine.Close()) }()
 	for _, part := range parts {
 		if part.Kind() != disk.MyISAM {
@@ -177,7 +176,7 @@ func (c *Checker) Repair(t *disk.Table) (notes []string, err error) {
 		if err != nil {
 			return notes, err
 		}
-		backup := fmt.Sprintf("%s-%s.BAK", base, time.Now().Format("060102150405"))
+		backup := myisam.BackupName(base)
 		if err := os.Link(base+".MYD", backup); err != nil {
 			return notes, err
 		}

@@ -105,6 +105,8 @@ type Options struct {
 	// ForceMyISAMRepair lets the repair after a crash drop unreadable rows. A replica always drops them, because its
 	// log restores them.
 	ForceMyISAMRepair bool
+	// BackUpMyISAM is myisam.Options.BackUp. A replica needs no such copy.
+	BackUpMyISAM bool
 	// RollBackPrepared rolls back the prepared XA transactions.
 	RollBackPrepared bool
 	// LogFiles and LogFileBytes size a new redo log; 0: MySQL's default.
@@ -226,7 +228,7 @@ func open(folder dio.FS, path string, o Options) (*Dir, error) {
 		return e, err
 	})
 	d.myisam = myisam.Open(folder, myisam.Options{Damaged: o.Damaged, Write: o.Write, ForceRepair: o.ForceMyISAMRepair || o.Replica, Unchecked: o.scratch, Boot: d.myisamBoot(),
-		IsTransient: isAlterCopy})
+		BackUp: o.BackUpMyISAM && !o.Replica, IsTransient: isAlterCopy})
 	d.archive, d.csv = archive.New(folder, o.Write, d.boot()), csv.New(folder, o.Write, d.boot(), o.Damaged)
 	if o.Write { // crash recovery finishes before any table is opened
 		_, err = innodbOf(d)

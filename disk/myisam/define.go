@@ -79,6 +79,7 @@ func (e *Engine) DropUnsynced(t *disk.Table) error {
 		}
 	}
 	e.removeSumFile(t.Path)
+	e.removeRepairFiles(t.Path)
 	return failed
 }
 

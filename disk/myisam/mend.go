@@ -124,7 +124,7 @@ func (e *Engine) Mend(t *disk.Table) (warnings []string, err error) {
 		before, err = ReadHeader(e.disk, t.Path+".MYI")
 	}
 	if err == nil {
-		_, err = e.repair(t, &State{})
+		_, err = e.repair(t, &State{}, false)
 	}
 	if err != nil {
 		return nil, err

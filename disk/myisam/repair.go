@@ -7,6 +7,7 @@ import (
 	"io"
 	"io/fs"
 	"path"
+	"time"
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/dio"
@@ -14,6 +15,9 @@ import (
 
 // RepairSuffix is appended to a table's name to name its replacement files.
 const RepairSuffix = "#repaired"
+
+// BackupName returns the name under which a repair that runs now keeps a table's old data file.
+func BackupName(table string) string { return table + time.Now().Format("-060102150405") + ".BAK" }
 
 // NeedsRecovery reports whether Open would first read a whole table, because the table was not closed properly.
 func (e *Engine) NeedsRecovery(t *disk.Table) bool {
@@ -52,7 +56,7 @@ func (e *Engine) settle(t *disk.Table) (*Header, error) {
 	if whole {
 		err = e.closeProperly(t.Path, h)
 	} else {
-		_, err = e.repair(t, &h.State)
+		_, err = e.repair(t, &h.State, e.backUp)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%s: it was not closed properly, and cannot be repaired: %w", t, err)
@@ -112,8 +116,9 @@ func (e *Engine) closeProperly(table string, h *Header) error {
 }
 
 // repair copies the readable rows of a table into new files, which replace the old ones. A crash can tear at most one
-// row, so if more than one expected row is unreadable, repair changes nothing and returns ErrRowsLost.
-func (e *Engine) repair(t *disk.Table, expected *State) (n copyCounts, err error) {
+// row, so if more than one expected row is unreadable, repair changes nothing and returns ErrRowsLost. With backUp, it
+// keeps a copy of a data file from which it drops anything.
+func (e *Engine) repair(t *disk.Table, expected *State, backUp bool) (n copyCounts, err error) {
 	data, size, err := e.open(t.Path+".MYD", dio.ReadOnly)
 	if err != nil {
 		return n, err
@@ -130,12 +135,34 @@ func (e *Engine) repair(t *disk.Table, expected *State) (n copyCounts, err error
 	if err != nil {
 		return n, errors.Join(err, e.Drop(&copied))
 	}
-	return e.exchange(source, &copied, func(rows int64) error {
-		if damaged && !e.forceRepair && rows+1 < expected.Records {
+	return e.exchange(source, &copied, func(n copyCounts) error {
+		switch {
+		case damaged && !e.forceRepair && n.rows+1 < expected.Records:
 			return ErrRowsLost
+		case backUp && (damaged || n.duplicates > 0):
+			return e.backUpData(t.Path)
 		}
 		return nil
 	})
+}
+
+// backUpData copies a table's data file to its BackupName.
+func (e *Engine) backUpData(table string) error {
+	data, size, err := e.open(table+".MYD", dio.ReadOnly)
+	if err != nil {
+		return err
+	}
+	defer data.Close()
+	name := BackupName(table)
+	backup, err := e.disk.Open(name, dio.New)
+	if err != nil {
+		return err
+	}
+	_, err = io.Copy(io.NewOffsetWriter(backup, 0), io.NewSectionReader(data, 0, size))
+	if err = errors.Join(err, backup.Sync(), backup.Close()); err != nil {
+		return errors.Join(err, e.disk.Remove(name))
+	}
+	return e.disk.SyncFolder(path.Dir(table))
 }
 
 // errNothingReadable protects the data file from a rebuild with the definition of another table.
@@ -160,8 +187,8 @@ func (e *Engine) Rebuild(t *disk.Table) (warnings []string, err error) {
 	if err = e.Create(&copied, nil); err != nil {
 		return nil, errors.Join(err, source.Close(), e.Drop(&copied))
 	}
-	n, err := e.exchange(source, &copied, func(rows int64) error {
-		if rows == 0 && damaged && !e.hasHeader(t) {
+	n, err := e.exchange(source, &copied, func(n copyCounts) error {
+		if n.rows == 0 && damaged && !e.hasHeader(t) {
 			return fmt.Errorf("%s.MYD: %w", t.Path, errNothingReadable)
 		}
 		return nil
@@ -199,11 +226,11 @@ func (n copyCounts) warnings(t *disk.Table) []string {
 	return []string{fmt.Sprintf("%s.MYD had %d rows with the unique key of an earlier row, which were dropped", t.Path, n.duplicates)}
 }
 
-// exchange copies a table's rows into new files, which then replace the old ones, unless `accept` refuses their number.
+// exchange copies a table's rows into new files, which then replace the old ones, unless `accept` returns an error.
 // The data file is replaced first, so that a crash between the two renames can be detected.
-func (e *Engine) exchange(source disk.OpenTable, copied *disk.Table, accept func(rows int64) error) (n copyCounts, err error) {
+func (e *Engine) exchange(source disk.OpenTable, copied *disk.Table, accept func(copyCounts) error) (n copyCounts, err error) {
 	if n, err = e.copyRows(source, copied); err == nil {
-		err = accept(n.rows)
+		err = accept(n)
 	}
 	if old := source.(*rows); err == nil && old.guard != nil { // the old checksums must not apply to the new data file
 		err = e.mark(old.table.Path+".MYI", old.header)
@@ -212,6 +239,21 @@ func (e *Engine) exchange(source disk.OpenTable, copied *disk.Table, accept func
 		return n, errors.Join(err, e.Drop(copied))
 	}
 	return n, e.renameFiles(copied.Path, source.Table().Path)
+}
+
+// removeRepairFiles removes what an interrupted repair has left of a dropped table. It looks for the files first, because
+// a data directory may record even a removal that fails.
+func (e *Engine) removeRepairFiles(table string) {
+	for _, end := range []string{".MYI", ".MYD", SumsSuffix} {
+		name := table + RepairSuffix + end
+		f, err := e.disk.Open(name, dio.ReadOnly)
+		if err == nil {
+			f.Close()
+		}
+		if err == nil || errors.Is(err, fs.ErrPermission) {
+			_ = e.disk.Remove(name) // DROP DATABASE tries again
+		}
+	}
 }
 
 // renameFiles renames a table's data file, and then its index file.

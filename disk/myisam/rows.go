@@ -15,6 +15,7 @@ import (
 // An Engine reads the MyISAM tables of a data directory.
 type Engine struct {
 	forceRepair bool
+	backUp      bool
 	unchecked   bool
 	boot        uint32
 	isTransient func(path string) bool
@@ -37,6 +38,8 @@ type Options struct {
 	Write bool
 	// ForceRepair lets the repair after a crash drop any number of unreadable rows.
 	ForceRepair bool
+	// BackUp makes the repair after a crash copy the data file to its BackupName before it drops any part of it.
+	BackUp bool
 	// Unchecked disables checksums. It is for tables that do not outlive the process.
 	Unchecked bool
 	// Boot identifies the host's current boot, as dio.Boot does. Unsynced writes cannot be lost within one boot. 0
@@ -48,7 +51,7 @@ type Options struct {
 
 // Open returns the engine of a data directory.
 func Open(folder dio.FS, o Options) *Engine {
-	return &Engine{disk: folder, damaged: o.Damaged, write: o.Write, forceRepair: o.ForceRepair, unchecked: o.Unchecked, boot: o.Boot,
+	return &Engine{disk: folder, damaged: o.Damaged, write: o.Write, forceRepair: o.ForceRepair, backUp: o.BackUp, unchecked: o.Unchecked, boot: o.Boot,
 		isTransient: o.IsTransient, stores: map[string]*store{}}
 }
 

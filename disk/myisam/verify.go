@@ -147,7 +147,7 @@ func (e *Engine) Repair(t *disk.Table) (warnings []string, err error) {
 	if _, err = e.restoreHeader(t.Path, h); err != nil {
 		return nil, err
 	}
-	n, err := e.repair(t, &State{})
+	n, err := e.repair(t, &State{}, false)
 	if err != nil {
 		return nil, err
 	}

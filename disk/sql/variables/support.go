@@ -29,7 +29,7 @@ var Support = support.Lists{
 			innodb_table_locks lock_wait_timeout transaction_isolation transaction_read_only tx_isolation tx_read_only`},
 		{Note: "table locks of MyISAM and MEMORY; `concurrent_insert = ALWAYS` acts as `AUTO`", Names: `concurrent_insert low_priority_updates sql_low_priority_updates`},
 		{Note: "when OFF, each column of an InnoDB key is limited to 767 bytes", Names: `innodb_large_prefix`},
-		{Note: "with FORCE, the automatic repair of a MyISAM table may drop damaged rows", Names: `myisam_recover_options`},
+		{Note: "with FORCE, the automatic repair of a MyISAM table may drop damaged rows; with BACKUP, a standalone server first copies the data file", Names: `myisam_recover_options`},
 		{Note: "panda's own: the MySQL release that a new data directory behaves like, 5.5 or 8.4", Names: `panda_mysql_version`},
 		{Note: "panda's own: the version that is reported to clients, such as 5.7.44", Names: `panda_reported_version`},
 		{Note: "replication as a slave", Names: `init_slave max_relay_log_size relay_log relay_log_index relay_log_info_file relay_log_purge relay_log_recovery
