@@ -3,8 +3,11 @@ package jsondoc
 import (
 	"bytes"
 	"cmp"
+	"hash/crc32"
+	"math"
 	"math/big"
 	"slices"
+	"strconv"
 )
 
 // rank returns the value's position in the order of kinds. All numeric kinds have the same rank.
@@ -47,6 +50,43 @@ func Compare(a, b Value) int {
 		}
 	}
 	return sizes
+}
+
+// Hash returns the same number for values that Compare finds equal.
+func (v Value) Hash() uint64 {
+	switch v.rank() {
+	case Null:
+		return 0
+	case Int:
+		if x := v.nearestDouble(); x != 0 { // -0 equals 0
+			return math.Float64bits(x)
+		}
+		return 0
+	case String, Opaque:
+		return uint64(crc32.ChecksumIEEE(v.Bytes()))
+	case Bool:
+		return uint64(v.data[0])
+	case Date, Time, DateTime:
+		return uint64(v.Packed())
+	}
+	hash := uint64(v.Len())
+	for i := range v.Len() {
+		hash = (hash ^ hash>>32 ^ v.At(i).Hash()) * 0x9e3779b97f4a7c15
+	}
+	return hash
+}
+
+func (v Value) nearestDouble() float64 {
+	switch v.Kind() {
+	case Int:
+		return float64(v.Int())
+	case Uint:
+		return float64(uint64(v.Int()))
+	case Double:
+		return v.Double()
+	}
+	x, _ := strconv.ParseFloat(string(v.AppendText(nil)), 64)
+	return x
 }
 
 func compareNumbers(a, b Value) int {

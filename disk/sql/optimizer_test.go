@@ -226,3 +226,32 @@ func TestNullSafeJoinIsHashed(t *testing.T) {
 		t.Error(plan)
 	}
 }
+
+func TestJoinOfJSONValuesIsHashed(t *testing.T) {
+	s := newHouse(t).guest("test")
+	s.run("CREATE TABLE t (id INT PRIMARY KEY AUTO_INCREMENT, j JSON, n DECIMAL(25,2), s VARCHAR(30) CHARACTER SET latin1)", "")
+	documents := []string{"NULL", "CAST(1.00 AS JSON)", "CAST(0.1 AS JSON)", "CAST(-0e0 AS JSON)", "CAST(DATE('2020-01-02') AS JSON)", "CAST(x'61' AS JSON)",
+		"CAST(TIMESTAMP('2020-01-02') AS JSON)", "CAST(CAST(1 AS UNSIGNED) AS JSON)", "JSON_ARRAY(1.0, JSON_OBJECT('a', 0.1))"}
+	for _, text := range strings.Fields(`null true false 0 1 1.0 0.1 -1 1e18 1000000000000000000 9007199254740993 9007199254740992.0 18446744073709551615
+		"1" "a" "A" "" "2020-01-02" [] {} [1,{"a":0.1}] [1,{"b":0.1}]`) {
+		documents = append(documents, "'"+text+"'")
+	}
+	for range 8 {
+		s.run("INSERT INTO t (j) VALUES ("+strings.Join(documents, "), (")+")", "")
+	}
+	s.run("UPDATE t SET s = LEFT(JSON_UNQUOTE(j), 30), n = IF(JSON_TYPE(j) IN ('INTEGER', 'DOUBLE'), JSON_UNQUOTE(j) + 0, NULL)", "")
+	for _, pair := range [][2]string{{"x.j", "y.j"}, {"x.j->'$[1].a'", "y.j"}, {"x.j", "y.id"}, {"x.j", "y.n"}, {"x.s", "y.j"}} {
+		join := "SELECT x.id, y.id FROM t x JOIN t y ON " + pair[0] + " = " + pair[1] + " ORDER BY 1, 2"
+		for _, query := range []string{join, "SELECT x.id, " + pair[0] + " IN (SELECT " + pair[1] + " FROM t y WHERE y.id % 5 > 0) FROM t x ORDER BY 1"} {
+			s.run("SET panda_optimizer = OFF", "")
+			want := sqltest.Run(s.Session, query)
+			s.run("SET panda_optimizer = ON", "")
+			if have := sqltest.Run(s.Session, query); have != want || strings.Count(want, "\n") < 8 {
+				t.Errorf("%s:\nhave %.400s\nwant %.400s", query, have, want)
+			}
+		}
+		if plan := sqltest.Run(s.Session, "EXPLAIN ANALYZE "+join); !strings.Contains(plan, "Hash table lookup") {
+			t.Error(plan)
+		}
+	}
+}

@@ -40,7 +40,7 @@ func (c *Comparator) Hasher(x, y Expression) (h Hasher, ok bool) {
 	case AsTimes:
 		h.micros = x.Type().Fraction+y.Type().Fraction > 0
 		return h, true
-	case AsInts, AsDecimals, AsDoubles:
+	case AsInts, AsDecimals, AsDoubles, AsJSON:
 		return h, true
 	}
 	return h, false
@@ -51,6 +51,13 @@ func (h *Hasher) ReadsTimesLike(other *Hasher) bool { return h.micros == other.m
 
 // Hash evaluates and hashes an operand. The result `null` reports that the operand is NULL.
 func (h *Hasher) Hash(ctx *Context, e Expression) (hash uint64, null bool) {
+	if h.mode == AsJSON {
+		doc, ok := ctx.EvalJSON(e)
+		if !ok {
+			return 0, true
+		}
+		return doc.Hash(), false
+	}
 	how := Comparator{Mode: h.mode}
 	v := how.EvalOperand(ctx, e)
 	if v.IsNull() {

@@ -124,7 +124,7 @@ func (c *Comparison) Type() *values.Type          { return c.typ }
 
 // Hasher returns a hash function under which equal operands have the same hash, if such a function exists.
 func (c *Comparison) Hasher() (eval.Hasher, bool) {
-	if c.Op == ast.OpNullSafeEqual && c.comparator.Mode == eval.AsDoubles { // <=> converts its operands in another way
+	if mode := c.comparator.Mode; c.Op == ast.OpNullSafeEqual && (mode == eval.AsDoubles || mode == eval.AsJSON) { // <=> converts these in another way
 		return eval.Hasher{}, false
 	}
 	return c.comparator.Hasher(c.X, c.Y)
