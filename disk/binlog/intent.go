@@ -6,7 +6,6 @@ import (
 	"errors"
 	"io"
 	"io/fs"
-	"maps"
 	"path"
 	"slices"
 	"strconv"
@@ -56,16 +55,17 @@ func (l *Log) intentFolder() (dio.FS, string, error) {
 	return folder, index + intentInfix, err
 }
 
-// SaveIntent stores an intent durably. It may be called again with more objects, as long as the statement has not
-// changed any of them.
+// SaveIntent sets an intent's Start, and stores the intent durably. It may be called again with more objects, as long as
+// the statement has not changed any of them.
 func (l *Log) SaveIntent(in *Intent) error {
+	l.intentsMu.Lock() // a purge either sees the entry, or still counts the file as active
+	in.Start = l.files.End()
+	l.intentFiles[in] = append(l.intentFiles[in], path.Base(in.Start.File))
+	l.intentsMu.Unlock()
 	text, err := json.Marshal(in)
 	if err != nil {
 		return err
 	}
-	l.intentsMu.Lock()
-	l.intentFiles[in] = path.Base(in.Start.File)
-	l.intentsMu.Unlock()
 	if !in.saved {
 		in.saved, in.isKept = true, !l.usesKept.Swap(true)
 	}
@@ -80,7 +80,12 @@ func (l *Log) SaveIntent(in *Intent) error {
 func (l *Log) hasIntentIn(name string) bool {
 	l.intentsMu.Lock()
 	defer l.intentsMu.Unlock()
-	return slices.Contains(slices.Collect(maps.Values(l.intentFiles)), name)
+	for _, files := range l.intentFiles {
+		if slices.Contains(files, name) {
+			return true
+		}
+	}
+	return false
 }
 
 // writeIntentFile durably fills a file with a text and padding. A text that a crash has mixed with zeros is not valid JSON.

@@ -83,7 +83,7 @@ type Log struct {
 	lastDigest atomic.Pointer[string]
 
 	intentsMu   sync.Mutex
-	intentFiles map[*Intent]string // the file in which each saved intent starts
+	intentFiles map[*Intent][]string // the file of Start in each version of a saved intent
 
 	tablesMu    sync.RWMutex
 	tableIDs    map[string]tableID // by path
@@ -143,7 +143,7 @@ func newLog(o LogOptions, files *logfiles.Set) *Log {
 	if o.History == nil {
 		o.History = &History{}
 	}
-	return &Log{options: o, files: files, placer: placer{files: files}, intentFiles: map[*Intent]string{}}
+	return &Log{options: o, files: files, placer: placer{files: files}, intentFiles: map[*Intent][]string{}}
 }
 
 // Files returns the files, for reading.

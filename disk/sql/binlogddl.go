@@ -561,10 +561,11 @@ func (s *Session) saveIntent() error {
 	}
 	in := &d.intent
 	in.GTID = s.binlog.GTID
-	if in.Start, in.Thread, d.unsaved = log.Files().End(), uint32(s.variables.ThreadID), false; d.create == nil {
+	if in.Thread, d.unsaved = uint32(s.variables.ThreadID), false; d.create == nil {
 		in.Text, in.Events = d.Text, s.binlog.Event(&d.Definition)
 	}
 	if s.replica != nil {
+		in.Start = log.Files().End()
 		return s.replica.setMark(&s.replica.ddlMark, in)
 	}
 	if err := cmp.Or(s.server.addWitness(in), s.server.syncCommits()); err != nil { // recovery may repeat the statement

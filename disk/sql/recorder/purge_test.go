@@ -17,6 +17,7 @@ func TestPurgeDuringDDL(t *testing.T) {
 		in := &binlog.Intent{Remedy: "log", Start: s.BinaryLog().Files().End(), Text: []byte("CREATE TABLE a (n INT)"),
 			Objects: []binlog.ObjectState{{Kind: "TABLE", Schema: "test", Name: "a"}}}
 		in.Events = binlog.AppendQuery(nil, s.BinaryLog().Header(), &binlog.Query{Schema: "test", Text: in.Text})
+		must(t, c, "FLUSH LOGS; PURGE BINARY LOGS BEFORE NOW()") // the file that was active when the statement began is gone
 		mustSucceed(t, s.BinaryLog().SaveIntent(in))
 		must(t, c, "SET sql_log_bin = 0; CREATE TABLE a (n INT); FLUSH LOGS")
 		days := "1" // all files of a simulated disk are older
