@@ -219,6 +219,8 @@ func (d *Dir) removeLeftovers() error {
 				err = errors.Join(err, d.settleTriggerMove(table))
 			} else if tempFilePattern.MatchString(f.Name()) {
 				err = errors.Join(err, d.removeIfExists(at))
+			} else if isLostMark(f) {
+				err = errors.Join(err, d.removeStaleLostMark(at))
 			} else if path.Ext(at) == ".par" {
 				hasPartitions = true
 			}

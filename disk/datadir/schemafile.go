@@ -12,6 +12,7 @@ import (
 	"github.com/pandabeardb/panda/disk/collation"
 	"github.com/pandabeardb/panda/disk/dio"
 	"github.com/pandabeardb/panda/disk/frm"
+	"github.com/pandabeardb/panda/disk/innodb"
 	"github.com/pandabeardb/panda/disk/myisam"
 )
 
@@ -66,10 +67,24 @@ func (d *Dir) RequireSchemaFile(name string) {
 	}
 }
 
-// isSchemaFile reports whether DropSchema removes a file of this name. As in MySQL, that includes what repairs leave behind.
-func isSchemaFile(name string) bool {
-	end := path.Ext(name)
-	return end == ".opt" || end == ".BAK" || strings.HasSuffix(strings.TrimSuffix(name, end), myisam.RepairSuffix)
+// isSchemaFile reports whether DropSchema removes a file. As in MySQL, that includes what repairs leave behind.
+func isSchemaFile(f fs.FileInfo) bool {
+	end := path.Ext(f.Name())
+	return end == ".opt" || end == ".BAK" || isLostMark(f) || strings.HasSuffix(strings.TrimSuffix(f.Name(), end), myisam.RepairSuffix)
+}
+
+// isLostMark reports whether a file is the operator's mark on a lost table. A file with content may be someone's data.
+func isLostMark(f fs.FileInfo) bool {
+	return path.Ext(f.Name()) == innodb.LostExtension && f.Mode().IsRegular() && f.Size() == 0
+}
+
+// removeStaleLostMark removes a mark if the table's .frm file is back. Otherwise a later recovery could give up the table
+// without asking.
+func (d *Dir) removeStaleLostMark(mark string) error {
+	if isBack, err := d.exists(strings.TrimSuffix(mark, innodb.LostExtension) + ".frm"); err != nil || !isBack {
+		return err
+	}
+	return d.removeIfExists(mark)
 }
 
 // StrayFiles returns the paths of the files that are left in a database's folder once it has no tables, such as INTO
@@ -78,7 +93,7 @@ func (d *Dir) StrayFiles(schema string) (paths []string) {
 	folder := collation.FileName(schema)
 	files, _ := d.disk.List(folder) // any error is reported when the folder is removed
 	for _, f := range files {
-		if !isSchemaFile(f.Name()) {
+		if !isSchemaFile(f) {
 			paths = append(paths, folder+"/"+f.Name())
 		}
 	}
@@ -89,7 +104,7 @@ func (d *Dir) StrayFiles(schema string) (paths []string) {
 func (d *Dir) removeCheckFiles(folder string) error {
 	files, err := d.disk.List(folder)
 	for _, f := range files {
-		if f.Name() != schemaFile && isSchemaFile(f.Name()) {
+		if f.Name() != schemaFile && isSchemaFile(f) {
 			err = errors.Join(err, d.disk.Remove(folder+"/"+f.Name()))
 		}
 	}

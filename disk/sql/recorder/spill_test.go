@@ -259,11 +259,17 @@ func TestRollbackNeedsTheDefinitionOfASharedTable(t *testing.T) {
 	}
 
 	write(crashed, "f/nokey.frm")
+	write(crashed, "f/nokey.lost")
 	recovered := start(t, crashed)
 	defer recovered.close()
+	if _, err := crashed.Open("f/nokey.lost", dio.ReadOnly); err == nil {
+		t.Error("the table stays marked as lost although its definition is back")
+	}
 	if have := sqltest.Run(connect(t, recovered.Server, "f"), "SELECT COUNT(*) FROM nokey"); !strings.Contains(have, fmt.Sprint(len(disktest.Rows()["nokey"]))) {
 		t.Error(have)
 	}
+	write(crashed, "f/nokey.lost") // as if the definition had come back after the start
+	must(t, connect(t, recovered.Server, "test"), "DROP DATABASE f")
 }
 
 // The purge opens partitions without a metadata lock, and InnoDB refuses DDL on a table that is open.
