@@ -60,11 +60,22 @@ type receiver struct {
 	service *Service
 	space   *object.Space
 	dump    rdb.Dump
+	pending []byte // the items of the current frame that are not stored yet
 	done    chan error
 }
 
-// store stores a frame's items in one task of the event loop, once the log has room.
-func (r *receiver) store(ctx context.Context, items []byte) error {
+// store stores a frame's items. It waits out a short lapse of the lease.
+func (r *receiver) store(ctx context.Context, items []byte) (err error) {
+	r.pending = items
+	awaitHandover(ctx, func() bool {
+		err = r.storePending(ctx)
+		return err == errNoLease
+	})
+	return err
+}
+
+// storePending stores the pending items in one task of the event loop, once the log has room.
+func (r *receiver) storePending(ctx context.Context) error {
 	k := r.service.Keys
 	for {
 		full := false
@@ -73,7 +84,7 @@ func (r *receiver) store(ctx context.Context, items []byte) error {
 				r.done <- nil
 				return
 			}
-			r.done <- eachRecord(items, r.storeItem)
+			r.done <- eachRecord(r.pending, r.storeItem)
 		})
 		select {
 		case <-ctx.Done():
@@ -87,7 +98,7 @@ func (r *receiver) store(ctx context.Context, items []byte) error {
 	}
 }
 
-func (r *receiver) storeItem(item *record.Record, _ []byte) (err error) {
+func (r *receiver) storeItem(item *record.Record, encoded []byte) (err error) {
 	k := r.service.Keys
 	if len(item.Key) > slab.MaxKeyLen || item.DB > slab.CacheDB {
 		return errProtocol
@@ -111,6 +122,7 @@ func (r *receiver) storeItem(item *record.Record, _ []byte) (err error) {
 	if err != nil {
 		return fmt.Errorf("key %.100q: %w", item.Key, err)
 	}
+	r.pending = r.pending[len(encoded):]
 	return nil
 }
 
