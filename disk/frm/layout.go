@@ -121,10 +121,10 @@ func layoutColumn(c *disk.Column, oddBits bool) {
 		flags = disk.FlagSigned | disk.FlagNumber | disk.Flags(c.Type)<<flagTypeShift | disk.Decimals(c.Fraction())
 	case disk.TypeVarChar, disk.TypeString:
 	case disk.TypeEnum:
-		c.Check, c.Length = checkInterval, valuesLength(c, info)
+		c.Check, c.Length = checkInterval, ValuesLength(c)
 		flags |= disk.FlagEnum | ofSize(c.ValueBytes())
 	case disk.TypeSet:
-		c.Check, c.Length = checkBitField, valuesLength(c, info)
+		c.Check, c.Length = checkBitField, ValuesLength(c)
 		flags |= disk.FlagSet | ofSize(c.ValueBytes())
 	case disk.TypeDate, disk.TypeTime, disk.TypeDateTime:
 		flags = disk.Flags(c.Type&15) << flagTypeShift
@@ -142,8 +142,9 @@ func layoutColumn(c *disk.Column, oddBits bool) {
 	c.Pack = packLength(c)
 }
 
-// valuesLength returns the length in bytes of an ENUM's longest member, or of all members of a SET joined by commas.
-func valuesLength(c *disk.Column, info *collation.Info) int {
+// ValuesLength returns the length in bytes of an ENUM's longest member, or of all members of a SET joined by commas.
+func ValuesLength(c *disk.Column) int {
+	info, _ := collation.Lookup(c.Collation)
 	longest, total := 0, max(len(c.Values)-1, 0)
 	charset := collation.CharsetOf(c.Collation)
 	for _, v := range c.Values {

@@ -127,6 +127,9 @@ const (
 // moved to the new position instead. The parameter `given` is the number of query columns added so far. A column that
 // comes from a table inherits the source column's comment, and the default that its path passes on.
 func (d *Builder) AddQueryColumn(c disk.Column, given int, from *disk.Table, column int, path ColumnPath) error {
+	if c.Type == disk.TypeEnum || c.Type == disk.TypeSet { // functional key parts need the length before frm.Layout sets it
+		c.Length = frm.ValuesLength(&c)
+	}
 	var value []byte
 	if from != nil {
 		origin := &from.Columns[column]
