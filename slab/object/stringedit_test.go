@@ -88,3 +88,32 @@ func TestAppendsUnderEviction(t *testing.T) {
 		t.Errorf("only %d keys were evicted", st.Evictions)
 	}
 }
+
+// FuzzStringChange checks that a change either leaves a string alone, or has the effect that ChangeReader describes.
+func FuzzStringChange(f *testing.F) {
+	s, name, start := newSpace(f, 4<<20), []byte("k"), bytes.Repeat([]byte("x"), 70_000)
+	s.store.UseObjects(NewKeeper(s.store, s.shared, 1))
+	log := new(recorder)
+	s.store.LogEffects(log)
+	for _, patches := range [][]Patch{{{Offset: 5, Bytes: name}}, {{Offset: 140_000, Bytes: name}}, {{Offset: 69_999, Bytes: start[:9]}, {Bytes: name}}} {
+		f.Add(bytes.Clone(s.writeChange(len(start), patches)[changeHead:]))
+	}
+	f.Fuzz(func(t *testing.T, steps []byte) {
+		s.Lock(name, now)
+		must(t, s.SetString(name, start, 0))
+		c := slab.Change{Kind: slab.KindChange, Key: s.h.Key(0, name)}
+		c.Stamp, c.Value, c.Packed = s.View(name).Stamp()+slab.Slots, append([]byte{byte(TypeString), 0}, steps...), true
+		s.Unlock()
+		log.changes = nil
+		want := bytes.Clone(start)
+		if s.h.Restore([]slab.Change{c}, now) == nil {
+			in, _ := ReadChange(c.Value)
+			for step := new(Step); in.Next(step); copy(want[step.Index:], step.Value) {
+				want = append(want, make([]byte, max(0, step.Index+len(step.Value)-len(want)))...)
+			}
+		}
+		if dump(t, s, name) != string(want) {
+			t.Fatalf("%q gives another value", steps)
+		}
+	})
+}
