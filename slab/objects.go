@@ -185,15 +185,14 @@ func (it Item) loadValue(from Item) error {
 	return it.s.tiering.tier.Read(from.TierRef(), tierHeadLen, from.keyLen(), from.tierLen(), func(value []byte) { it.WriteAt(value, 0) })
 }
 
-// restoreObjects applies the leading packed changes, and returns the rest.
-func (h *Handle) restoreObjects(changes []Change, nowMS int64) ([]Change, error) {
-	for len(changes) > 0 && changes[0].Packed {
-		if err := h.restoreObject(&changes[0], nowMS); err != nil {
-			return changes, err
+// restoreObjects applies the leading packed changes, and returns how many it has completed.
+func (h *Handle) restoreObjects(changes []Change, nowMS int64) (done int, err error) {
+	for ; done < len(changes) && changes[done].Packed; done++ {
+		if err := h.restoreObject(&changes[done], nowMS); err != nil {
+			return done, err
 		}
-		changes = changes[1:]
 	}
-	return changes, nil
+	return done, nil
 }
 
 // plain returns the number of changes before the first packed one.

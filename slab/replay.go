@@ -116,6 +116,13 @@ var (
 // be in sequence order. Consecutive changes in one shard share a lock acquisition. Expired items are stored too,
 // because a later touch may extend their TTL. Restore evicts if necessary, and returns the same errors as Reserve.
 func (h *Handle) Restore(changes []Change, nowMS int64) error {
+	_, err := h.RestoreLeading(changes, nowMS)
+	return err
+}
+
+// RestoreLeading is like Restore, but also returns how many changes it has completed. After an error, the next change may
+// have been applied in part, if it is packed; see Objects.Restore and RestoreWrite.
+func (h *Handle) RestoreLeading(changes []Change, nowMS int64) (done int, err error) {
 	was := h.restoring
 	h.restoring = true
 	defer func() { h.restoring = was }()
@@ -123,24 +130,16 @@ func (h *Handle) Restore(changes []Change, nowMS int64) error {
 		k := &changes[i].Key
 		foreseeBucket(h.s.shards[k.Slot&h.s.shardMask].index.foresee(k.Hash))
 	}
-	for len(changes) > 0 {
-		if changes[0].Packed {
-			var err error
-			if changes, err = h.restoreObjects(changes, nowMS); err != nil {
-				return err
-			}
-			continue
+	for done < len(changes) && err == nil {
+		rest, n := changes[done:], 0
+		if rest[0].Packed {
+			n, err = h.restoreObjects(rest, nowMS)
+		} else if n, err = h.reservePasts(rest[:plain(rest)]); err == nil {
+			n, err = h.restoreReserved(rest[:n], nowMS)
 		}
-		n, err := h.reservePasts(changes[:plain(changes)])
-		if err != nil {
-			return err
-		}
-		if err := h.restoreReserved(changes[:n], nowMS); err != nil {
-			return err
-		}
-		changes = changes[n:]
+		done += n
 	}
-	return nil
+	return done, err
 }
 
 // reservePasts reserves and fills the items for the leading changes, up to about restoreBytes, and returns the number
@@ -159,11 +158,11 @@ func (h *Handle) reservePasts(changes []Change) (n int, err error) {
 	return n, nil
 }
 
-// restoreReserved applies changes whose items have been reserved.
-func (h *Handle) restoreReserved(changes []Change, nowMS int64) error {
-	for tries := 0; len(changes) > 0; {
-		n, err := h.restoreShard(changes, nowMS)
-		if changes = changes[n:]; n > 0 {
+// restoreReserved applies changes whose items have been reserved, and returns how many it has applied.
+func (h *Handle) restoreReserved(changes []Change, nowMS int64) (done int, err error) {
+	for tries := 0; done < len(changes); {
+		n, err := h.restoreShard(changes[done:], nowMS)
+		if done += n; n > 0 {
 			tries = 0
 		}
 		if err == nil {
@@ -178,12 +177,12 @@ func (h *Handle) restoreReserved(changes []Change, nowMS int64) error {
 			err = ErrNoMemory
 		}
 		if err != nil {
-			h.discardPast(changes)
-			return err
+			h.discardPast(changes[done:])
+			return done, err
 		}
 		tries++
 	}
-	return nil
+	return done, nil
 }
 
 // reservePast reserves the item for a KindSet, and prefetches its memory.

@@ -240,19 +240,24 @@ func (c *syncJob) addItem(it slab.Item) {
 		c.flash.add(it, 0)
 		return
 	case it.IsObject():
-		size, most := 0, partBytesMax
-		if !it.MayChangeBetweenParts() {
-			most = listPartBytesMax
-		}
-		for from, first := []byte(nil), true; first || from != nil; first = false {
-			next, n := c.batch.AddPacked(it, it.Stamp(), from, most)
-			from, size = next, size+n
-		}
-		c.to.longest = max(c.to.longest, size)
+		c.to.longest = max(c.to.longest, addContainer(c.batch, it))
 	default:
 		c.batch.Add(it)
 	}
 	c.items++
+}
+
+// addContainer adds all parts of a container to a batch, and returns their size. The item's shard is locked.
+func addContainer(batch *effects.Batch, it slab.Item) (size int) {
+	most := partBytesMax
+	if !it.MayChangeBetweenParts() {
+		most = listPartBytesMax
+	}
+	for from, first := []byte(nil), true; first || from != nil; first = false {
+		next, n := batch.AddPacked(it, it.Stamp(), from, most)
+		from, size = next, size+n
+	}
+	return size
 }
 
 // sendBatch queues the batch's records for the follower.

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/pandabeardb/panda/cluster/route"
+	"github.com/pandabeardb/panda/slab"
 	"github.com/pandabeardb/panda/slab/effects"
 	"github.com/pandabeardb/panda/slab/effects/record"
 )
@@ -18,6 +19,34 @@ func (r *Replicator) logApplied(lists ...[]byte) {
 	for _, records := range lists {
 		if r.env.HasLog && len(records) > 0 {
 			r.env.Stream.Keep(records)
+		}
+	}
+}
+
+// logRefused logs what a loop has changed before it failed to apply the records. This node may become the owner before
+// it gets a full copy. Its own changes then build on the keys in memory, and recovery must arrive at the same keys.
+func (r *Replicator) logRefused(loop int, records []byte) {
+	if !r.env.HasLog {
+		return
+	}
+	applied, failed := r.loops[loop].players.Applied(records)
+	if r.logApplied(applied); failed.Kind != record.KindChange {
+		return
+	}
+	h, batch, exists := r.env.Store.Handle(loop), r.env.Stream.NewBatch(), false
+	defer batch.Clear()
+	key := h.Key(uint16(failed.DB), failed.Key)
+	h.Look(&key, 0, func(it slab.Item) { // at time 0, because the store may keep expired items
+		if exists = true; it.IsObject() && it.Stamp() == failed.Stamp { // the container has a part of the change
+			addContainer(batch, it)
+		}
+	})
+	if !exists { // a string is removed if it cannot be read from flash
+		batch.Put(&record.Record{Kind: record.KindEvict, Stamp: failed.Stamp, DB: failed.DB, Key: failed.Key})
+	}
+	for _, chunk := range batch.AppendChunks(nil) {
+		for e := range chunk.All() {
+			r.logApplied(e.Bytes(nil))
 		}
 	}
 }

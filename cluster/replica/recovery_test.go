@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/pandabeardb/panda/disk/dio/diotest"
@@ -8,6 +9,7 @@ import (
 	"github.com/pandabeardb/panda/slab"
 	"github.com/pandabeardb/panda/slab/effects"
 	"github.com/pandabeardb/panda/slab/effects/record"
+	"github.com/pandabeardb/panda/slab/object"
 	"github.com/pandabeardb/panda/wire"
 )
 
@@ -24,6 +26,7 @@ func openLogged(t *testing.T, disk *diotest.FS) *loggedReplica {
 	n := &loggedReplica{t: t, disk: disk}
 	n.Replicator, n.store = newReceiver(t, func(env *Env) {
 		var err error
+		env.Store.UseObjects(object.NewKeeper(env.Store, object.NewShared(), 1))
 		env.HasLog, env.Stream = true, effects.New(env.Store, effects.Config{Loops: 1, Memory: persist.Memory})
 		n.keyspace, err = persist.Open(persist.Config{Disk: disk, Mode: persist.ModeLog, Loops: 1, Effects: env.Stream, SegmentBytes: 256 << 10}, env.Store)
 		if err != nil {
@@ -170,4 +173,24 @@ func TestEvictionPrecedesAnEditInItsFrame(t *testing.T) {
 	n.logApplied(record.Append(nil, &record.Record{Kind: record.KindMark, Stamp: 2<<slotBits | uint64(slotOfA), Key: []byte("a")}))
 	n.env.Stream.EndApply()
 	n.wantRecovered(map[string]string{"a": ""})
+}
+
+// A replica may become the owner after it has refused a frame. Its log must then replay the changes that follow.
+func TestRefusedFrameIsLoggedAsFarAsApplied(t *testing.T) {
+	const stepSplice = byte(object.SpliceList)
+	change := func(kind record.Kind, seq uint64, key string, steps ...byte) []byte {
+		value := append([]byte{byte(object.TypeList), 0}, steps...)
+		return record.Append(nil, &record.Record{Kind: kind, Type: record.TypePacked, Stamp: seq<<slotBits | uint64(slotOfA), Key: []byte(key), Value: value})
+	}
+	push := func(kind record.Kind, seq uint64, key string, index byte) []byte {
+		return change(kind, seq, key, stepSplice, index, 0, 1, 1, 'a'+byte(seq))
+	}
+	n := openLogged(t, diotest.New())
+	n.receive(frameRecords, append(push(record.KindSet, 1, "{a}fits", 0), push(record.KindSet, 2, "{a}differs", 0)...))
+	refused := slices.Concat(set(n.store, 6, "{a}late", "x"), push(record.KindChange, 4, "{a}fits", 1), set(n.store, 3, "{a}early", "x"), push(record.KindChange, 5, "{a}differs", 9))
+	if got := play(n.Replicator, frame(frameRecords, refused), 1<<20); got == replyApplied {
+		t.Fatal("a change that does not fit was accepted")
+	}
+	n.receive(frameRecords, append(push(record.KindChange, 7, "{a}fits", 2), push(record.KindChange, 8, "{a}differs", 2)...))
+	n.wantRecovered(map[string]string{"{a}early": "x", "{a}late": ""})
 }

@@ -2,7 +2,6 @@ package replica
 
 import (
 	"encoding/binary"
-	"errors"
 	"fmt"
 	"sync/atomic"
 
@@ -308,8 +307,12 @@ func (s *session) applyRecords(kind byte, b []byte, nowMS int64) (lost int, err 
 	}
 	s.r.env.Stream.BeginApply()
 	defer s.r.env.Stream.EndApply()
-	if err := errors.Join(l.players.Play(f.records, true), l.players.Play(f.flushes, true)); err != nil {
+	if err := l.players.Play(f.records, true); err != nil {
+		s.r.logRefused(s.loop, f.records)
 		return 0, err
+	}
+	if err := l.players.Play(f.flushes, true); err != nil {
+		panic("BUG: replica: a flush has failed: " + err.Error())
 	}
 	s.r.applyCacheMarks(f.cacheMarks)
 	s.r.logApplied(f.records, f.flushes)

@@ -52,6 +52,7 @@ type player struct {
 
 	// inOrder holds the entries of the field `at`, sorted by shard.
 	inOrder []place
+	done    int // how many of them have been applied
 	shards  int // number of shards assigned to this player
 	shift   int // (slot >> shift) % shards selects one of them
 	ends    []int
@@ -141,6 +142,18 @@ func (p *Players) Play(records []byte, sorted bool) error {
 	return p.playAll(records, sorted)
 }
 
+// Applied describes a Play that has failed. It takes the same records, and returns those that were applied and the one
+// that was next. The Players must have one handle, and each record must change a key.
+func (p *Players) Applied(records []byte) (applied []byte, next record.Record) {
+	q := &p.players[0]
+	for _, place := range q.inOrder[:q.done] {
+		_, _, n := record.Peek(records[place.at:])
+		applied = append(applied, records[place.at:place.at+n]...)
+	}
+	next, _ = record.ParseChecked(records[q.inOrder[q.done].at:])
+	return applied, next
+}
+
 func (p *Players) clear() {
 	for i := range p.players {
 		p.players[i].at = p.players[i].at[:0]
@@ -215,7 +228,8 @@ func (q *player) play(records []byte, sorted bool) error {
 	} else {
 		q.at, q.inOrder = q.inOrder[:0], q.at
 	}
-	for at := q.inOrder; len(at) > 0; {
+	for q.done = 0; q.done < len(q.inOrder); {
+		at := q.inOrder[q.done:]
 		n := min(len(at), together)
 		for _, place := range at[n:min(2*together, len(at))] { // prefetch the next batch
 			slab.ForeseeBytes(records[place.at:])
@@ -226,26 +240,26 @@ func (q *player) play(records []byte, sorted bool) error {
 				return err
 			}
 		}
-		if err := q.restore(q.changes[:n]); err != nil {
+		done, err := q.restore(q.changes[:n])
+		if q.done += done; err != nil {
 			return err
 		}
-		at = at[n:]
 	}
 	return nil
 }
 
-func (q *player) restore(changes []slab.Change) error {
+func (q *player) restore(changes []slab.Change) (done int, err error) {
 	if q.misfit == nil {
-		return q.handle.Restore(changes, q.nowMS)
+		return q.handle.RestoreLeading(changes, q.nowMS)
 	}
 	for i := range changes {
 		if err := q.handle.Restore(changes[i:i+1], q.nowMS); errors.Is(err, slab.ErrChange) {
 			q.misfit(changes[i].Key)
 		} else if err != nil {
-			return err
+			return i, err
 		}
 	}
-	return nil
+	return len(changes), nil
 }
 
 // shardOf returns the index of a record's shard among the player's shards.
