@@ -79,6 +79,19 @@ func TestHintsDoNotCompleteAnEmptiedSlot(t *testing.T) {
 	}
 }
 
+// After an outage of all nodes, the owner's sequence may be 0 too, although its log ends elsewhere.
+func TestHintsDoNotCompleteARecoveredSlot(t *testing.T) {
+	n := newStepped(t, 2, 1)
+	n.env.Generation = 7
+	n.next(func(s *topology.State) { s.MarkDown(1, 2) })
+	n.next(func(s *topology.State) { s.MarkUp(1, 7, true) })
+	n.sender.adoptLatest()
+	reply := n.answerQuery(nil, n.appendRound(make([]byte, 8), 2, onlyA()))
+	if seq := binary.LittleEndian.Uint64(reply[8*int(slotOfA):]); seq != seqUnknown {
+		t.Errorf("the node claims to have all changes up to %d", seq)
+	}
+}
+
 func TestFormerOwnerConfirmsNothingThatItsSuccessorLacks(t *testing.T) {
 	n, cut := newStepped(t, 1, 2), false
 	n.env.Confirmed, n.env.OnConfirmed, n.env.WaitWoken, n.env.Cut = new(atomic.Uint64), func() {}, func() {}, func() { cut = true }

@@ -120,7 +120,8 @@ func (r *Replicator) applyPositions(epoch uint64, b []byte) {
 	}
 }
 
-// seqUnknown is reported for a slot that lacks some keys. It is beyond any owner's sequence, so the node gets a full copy.
+// seqUnknown is reported for a slot that may lack some keys. It is beyond any owner's sequence, so the node gets a full
+// copy.
 const seqUnknown = 1<<64 - 1
 
 // notYet answers a frameQuery whose epoch this node does not know yet.
@@ -144,7 +145,8 @@ func (r *Replicator) answerQuery(b, ask []byte) []byte {
 	}
 	ahead, gaps := false, false
 	for slot := range r.last {
-		if r.partial.has(uint16(slot)) {
+		isRecovered := r.ownership.leftOver.has(uint16(slot)) && r.copyNumber[slot] == 0 // its keys are from the previous process
+		if isRecovered || r.partial.has(uint16(slot)) {
 			b = binary.LittleEndian.AppendUint64(b, seqUnknown)
 			continue
 		}
