@@ -97,9 +97,9 @@ func (n *Node) openCluster() error {
 		LedShards: p.shards.LedShards, OnGossip: p.shards.Changed, MySQLStatus: func(ctx context.Context) any { return p.shards.Status(ctx) },
 		Pause: func() time.Duration { return p.replica.LongestPause() }, Copied: func() int64 { return p.replica.Copied() }, Lost: func() int64 { return p.replica.Lost() },
 		Empty: n.store.Stats().Items == 0, Writes: func() (time.Duration, bool) { return p.replica.Stalled(), p.replica.LacksCopies() },
-		Evicted:       func() bool { return p.replica.HasEvicted() },
-		Serves:        func() bool { return p.replica.Owns(0, 0) },
-		SwapDataOwner: n.keptCopies(), Left: func(id route.NodeID) {
+		Evicted:   func() bool { return p.replica.HasEvicted() },
+		Serves:    func() bool { return p.replica.Owns(0, 0) },
+		DataOwner: n.dataOwner(), Left: func(id route.NodeID) {
 			if f := p.forward.Load(); f != nil {
 				f.Forget(id)
 			}
@@ -202,7 +202,7 @@ func (n *Node) listenNodes() error {
 func (n *Node) openReplica(m *member.Node) func(*topology.State) func() {
 	p := &n.clusterPart
 	env := replica.Env{
-		Store: n.store, Stream: n.effects, Loops: n.config.Loops, Router: &m.Router, Self: m.Self, Generation: m.Generation(), HasLog: n.keptCopies() != nil,
+		Store: n.store, Stream: n.effects, Loops: n.config.Loops, Router: &m.Router, Self: m.Self, Generation: m.Generation(), HasLog: n.dataOwner() != nil,
 		Dial: func(ctx context.Context, id route.NodeID) (net.Conn, error) { return dialMember(ctx, m, id) }, WaitTurns: p.turns.ended, WaitWoken: p.turns.woken, Wake: n.wakeWaiting, WakeLoop: n.net.Wake, ReportSynced: n.reportSynced, ReportStale: m.ReportStale, Log: n.log,
 	}
 	env.Redeliver, env.MinCopies, env.RefuseWrites = n.redeliver, n.config.Cluster.MinCopies, n.refuseWrites
@@ -345,17 +345,13 @@ func (n *Node) resign() {
 	m.AwaitPropagation(ctx)
 }
 
-// keptCopies returns member.Config.SwapDataOwner, or nil if the node has no log.
-func (n *Node) keptCopies() func(name string) (before string) {
+// dataOwner returns member.Config.DataOwner, or nil if the node has no log.
+func (n *Node) dataOwner() *member.DataOwner {
 	k := n.keyspace
 	if k == nil || !k.Logs() {
 		return nil
 	}
-	return func(name string) string {
-		before := k.State(memberState)
-		k.SetState(memberState, []byte(name))
-		return string(before)
-	}
+	return &member.DataOwner{AtStart: string(k.State(memberState)), Set: func(name string) { k.SetState(memberState, []byte(name)) }}
 }
 
 // memberState is the persisted state that names the membership to which the data directory belongs.

@@ -2,11 +2,14 @@ package appliance
 
 import (
 	"bufio"
+	"bytes"
 	"fmt"
 	"io"
 	"log/slog"
 	"net"
+	"os"
 	"os/exec"
+	"path/filepath"
 	"strconv"
 	"strings"
 	"sync"
@@ -124,6 +127,43 @@ func TestHostLostAfterPowerFailure(t *testing.T) {
 	nodes[0].order(t, "leave", "3")
 	untilWhole(t, nodes[0], 2)
 	wantKeys(t, nodes[1], "y")
+}
+
+// A node that has lost keys must not overwrite their replicas after a power failure. It is started twice, because its
+// directory looks intact after the first start.
+func TestIncompleteFolderYieldsToReplicas(t *testing.T) {
+	for _, isDamaged := range []bool{true, false} {
+		nodes := launchKept(t, "quorum")
+		ends, n := powerFails(t, nodes), nodes[0]
+		folder := n.Args[len(n.Args)-1]
+		files, _ := filepath.Glob(filepath.Join(folder, "*.log"))
+		if isDamaged {
+			n.Args = append(n.Args, "--salvage")
+		} else {
+			files = append(files, filepath.Join(folder, "KEYSPACE"))
+		}
+		for _, name := range files {
+			b, err := os.ReadFile(name)
+			if err == nil && isDamaged {
+				err = os.WriteFile(name, bytes.ReplaceAll(b, []byte("key1"), []byte("lost")), 0o600)
+			} else if err == nil {
+				err = os.Remove(name)
+			}
+			if err != nil {
+				t.Fatal(err)
+			}
+		}
+		ends[0]()
+		n.again(t)
+		n.Process.Kill()
+		<-n.ended
+		for i, n := range nodes {
+			ends[i]()
+			n.again(t)
+		}
+		untilEqual(t, nodes[1])
+		wantKeys(t, nodes[1], "x")
+	}
 }
 
 const powerKeys = 300

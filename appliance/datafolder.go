@@ -123,7 +123,7 @@ func persistHint(err error) string {
 	case errors.Is(err, syscall.ENOTDIR):
 		return " (it is not a folder)"
 	case persist.IsDamage(err):
-		return " (persist.salvage = true loads the intact parts; copy the folder first; in a cluster it can overwrite intact replicas, so see the troubleshooting guide)"
+		return " (persist.salvage = true loads the intact parts; copy the folder first; in a cluster, see the troubleshooting guide)"
 	case errors.Is(err, persist.ErrFolder):
 		return " (the data folder must be empty or contain only panda's files; if it is panda's, copy it, remove that file, and start with persist.salvage = true)"
 	}

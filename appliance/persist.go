@@ -9,6 +9,7 @@ import (
 
 	"github.com/pandabeardb/panda/appliance/backup"
 	"github.com/pandabeardb/panda/appliance/config"
+	"github.com/pandabeardb/panda/cluster/member"
 	"github.com/pandabeardb/panda/disk/dio"
 	"github.com/pandabeardb/panda/disk/persist"
 	"github.com/pandabeardb/panda/slab"
@@ -52,6 +53,7 @@ func (n *Node) openKeyspace() error {
 	}
 	if p.Salvage {
 		c.Salvage = func(damage error) { n.log.Error("[persist] damage found: loading the intact parts", "error", damage) }
+		c.Salvaged = func(k *persist.Keyspace) { k.SetState(memberState, []byte(member.SalvagedData)) }
 	}
 	c.Held = n.restoredMark()
 	n.heldMark = c.Held

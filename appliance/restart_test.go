@@ -262,7 +262,7 @@ func TestWarmRestartKeepsTheFoldersStates(t *testing.T) {
 	}
 	folder := t.TempDir()
 	n := start(folder)
-	n.keptCopies()("cluster/1")
+	n.dataOwner().Set("cluster/1")
 	wantReply(t, redistest.Connect(t, "tcp", redis), "lib", "function", "load", "#!lua name=lib\nredis.register_function('f', function() end)")
 	versions := map[string]int64{"lib": 7}
 	n.redis.server.RestoreLibraryVersions(versions)

@@ -31,36 +31,36 @@ const (
 
 // Config holds the settings and callbacks that the process provides to a Node.
 type Config struct {
-	Dir           string        // directory of the membership files
-	Address       string        // host:port for links from other nodes
-	Clients       func() string // host:port for memcache clients
-	Redis         func() string // host:port for Redis clients
-	Sentinel      func() string // host:port for clients of Redis Sentinel; may be nil
-	Host          string        // location labels
-	Rack          string
-	DataCenter    string
-	Capacity      int64 // bytes of memory
-	Secure        bool  // TLS between nodes
-	Lease         bool  // the node must maintain a lease, because Leased will be called
-	Release       string
-	Load          func() Load
-	Backup        func(net.Conn)                                   // serves another member's DialBackup; may be nil
-	Reports       map[string]func(context.Context) (any, error)    // the reports that operators may request from each node
-	Queries       map[string]func(request []byte) ([]byte, error)  // handlers for queries from other members; see Node.Query
-	Databases     func() []uint16                                  // for topology.State.Databases
-	CheckKeys     func(oneOwner bool) error                        // returns an error if a new cluster would hide some of this node's keys; may be nil
-	Pause         func() time.Duration                             // the longest time that a slot's requests waited during a handover
-	Copied        func() int64                                     // bytes that this node has copied to others
-	Empty         bool                                             // the process started with no keys
-	Writes        func() (stalled time.Duration, lacksCopies bool) // reports the reasons why this node is not acknowledging writes
-	Serves        func() bool                                      // reports whether this node executes the requests of a single-owner cluster; may be nil
-	Lost          func() int64                                     // counts the changes received from nodes that no longer owned their slots
-	Evicted       func() bool                                      // reports whether this node has evicted keys on its own, as a replica of a single owner; may be nil
-	SwapDataOwner func(name string) (before string)                // records the membership that owns the data directory, and returns the previous one; nil if the directory stores no replicas
-	Left          func(id route.NodeID)                            // called when a node has left, died or changed its address, which means that its pending replies will never arrive
-	LedShards     func() string                                    // the MySQL shards that this node leads, for gossip; may be nil
-	MySQLStatus   func(context.Context) any                        // the state of the shards, for operators; may be nil
-	OnGossip      func()                                           // called when another node has died, returned or changed its gossip; may be nil, and must not block
+	Dir         string        // directory of the membership files
+	Address     string        // host:port for links from other nodes
+	Clients     func() string // host:port for memcache clients
+	Redis       func() string // host:port for Redis clients
+	Sentinel    func() string // host:port for clients of Redis Sentinel; may be nil
+	Host        string        // location labels
+	Rack        string
+	DataCenter  string
+	Capacity    int64 // bytes of memory
+	Secure      bool  // TLS between nodes
+	Lease       bool  // the node must maintain a lease, because Leased will be called
+	Release     string
+	Load        func() Load
+	Backup      func(net.Conn)                                   // serves another member's DialBackup; may be nil
+	Reports     map[string]func(context.Context) (any, error)    // the reports that operators may request from each node
+	Queries     map[string]func(request []byte) ([]byte, error)  // handlers for queries from other members; see Node.Query
+	Databases   func() []uint16                                  // for topology.State.Databases
+	CheckKeys   func(oneOwner bool) error                        // returns an error if a new cluster would hide some of this node's keys; may be nil
+	Pause       func() time.Duration                             // the longest time that a slot's requests waited during a handover
+	Copied      func() int64                                     // bytes that this node has copied to others
+	Empty       bool                                             // the process started with no keys
+	Writes      func() (stalled time.Duration, lacksCopies bool) // reports the reasons why this node is not acknowledging writes
+	Serves      func() bool                                      // reports whether this node executes the requests of a single-owner cluster; may be nil
+	Lost        func() int64                                     // counts the changes received from nodes that no longer owned their slots
+	Evicted     func() bool                                      // reports whether this node has evicted keys on its own, as a replica of a single owner; may be nil
+	DataOwner   *DataOwner                                       // nil if the data directory stores no replicas
+	Left        func(id route.NodeID)                            // called when a node has left, died or changed its address, which means that its pending replies will never arrive
+	LedShards   func() string                                    // the MySQL shards that this node leads, for gossip; may be nil
+	MySQLStatus func(context.Context) any                        // the state of the shards, for operators; may be nil
+	OnGossip    func()                                           // called when another node has died, returned or changed its gossip; may be nil, and must not block
 
 	// Opened is called before the node knows any state. It returns a callback, which receives each new state before
 	// anything else acts on that state. That callback returns a second function, which is called once the router has the
@@ -104,7 +104,6 @@ type Node struct {
 	services    atomic.Pointer[ServiceHandler]
 	hasResults  atomic.Pointer[func() bool] // see WatchResults
 	oldPeers    oldPeersWatch               // see WatchOldPeers
-	dataIntact  bool                        // the data directory holds the previous process's data; guarded by membership
 	formerLast  route.NodeID                // the highest node ID of the cluster that this process last left; guarded by membership
 	describedAt time.Time                   // when updateDescription last checked for changes; owned by Node.run
 	lease       atomic.Int64                // lease expiry, as a time.Duration since Node.started
@@ -193,9 +192,6 @@ func (n *Node) start(self *identity, first, known *topology.State) error {
 		}
 	}
 	n.self.Store(self)
-	if name := fmt.Sprint(self.Cluster, "/", self.ID); n.config.SwapDataOwner != nil {
-		n.dataIntact = n.config.SwapDataOwner(name) == name
-	}
 	if known != nil {
 		n.publish(known)
 	}
@@ -325,6 +321,7 @@ func (n *Node) publishLocked(s *topology.State) {
 	}
 	n.previous = old
 	n.state.Store(s)
+	n.claimData(old, s)
 	n.reportOldPeers()
 	close(n.stateChanged)
 	n.stateChanged = make(chan struct{})
@@ -433,8 +430,8 @@ func (n *Node) exit() {
 	n.config.Log.Warn("this node is no longer in a cluster")
 	n.self.Store(nil)
 	n.reportOldPeers()
-	if n.config.SwapDataOwner != nil {
-		n.config.SwapDataOwner("")
+	if n.config.DataOwner != nil {
+		n.config.DataOwner.Set("")
 	}
 	g, l := n.gossip.Swap(nil), n.log.Swap(nil)
 	err := errors.Join(n.recordLeaving(), g.Close(true), l.Close())

@@ -122,7 +122,7 @@ func (n *Node) describe() topology.Member {
 	}
 	return topology.Member{
 		Sentinel: sentinel, Address: c.Address, Clients: c.Clients(), Redis: c.Redis(), Host: c.Host, Rack: c.Rack, DataCenter: c.DataCenter, Capacity: c.Capacity, Phase: topology.Serving,
-		Generation: n.Generation(), Keeps: c.SwapDataOwner != nil,
+		Generation: n.Generation(), Keeps: c.DataOwner != nil,
 	}
 }
 
@@ -151,6 +151,9 @@ func handleDescribe(n *Node, ctx context.Context, args json.RawMessage) (any, er
 type returnRequest struct {
 	topology.Member
 	Empty bool `json:"empty,omitempty"` // the process started with no keys
+	// Salvaged means that the node has only a part of its data. Keeps is then false, so that an older voter prefers other
+	// replicas too.
+	Salvaged bool `json:"salvaged,omitempty"`
 }
 
 // handleReturned records that a member has restarted and lost the data in its previous process's memory.
@@ -167,7 +170,10 @@ func handleReturned(n *Node, ctx context.Context, args json.RawMessage) (any, er
 	_, err := n.update(ctx, func(s *topology.State) error {
 		if m := s.Member(now.ID); m != nil && m.Generation != now.Generation {
 			s.MarkDown(append(stillRegistered(s, dead), m.ID)...)
-			rejoin(s, m.ID, now.Generation, now.Keeps, vanished)
+			if now.Salvaged {
+				s.DemoteSalvaged(now.ID, vanished)
+			}
+			rejoin(s, m.ID, now.Generation, now.Keeps || now.Salvaged, vanished)
 			if now.Empty && !now.Keeps {
 				s.PreferSurvivor(now.ID, vanished)
 			}
@@ -264,7 +270,7 @@ func rejoin(s *topology.State, id route.NodeID, generation int64, has bool, vani
 }
 
 // announceRestart reports this new process to the voters at once. The process executes no requests until the voters
-// have recorded it.
+// have recorded it. The caller holds n.membership.
 func (n *Node) announceRestart() {
 	m := n.State().Member(n.Self())
 	if m == nil || m.Generation == n.Generation() {
@@ -272,7 +278,7 @@ func (n *Node) announceRestart() {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), dialMax)
 	defer cancel()
-	if err := n.callVoter(ctx, "returned", returnRequest{topology.Member{ID: m.ID, Generation: n.Generation(), Keeps: n.dataIntact}, n.config.Empty}, nil); err != nil {
+	if err := n.callVoter(ctx, "returned", n.describeReturn(n.self.Load()), nil); err != nil {
 		n.config.Log.Debug("could not yet announce this node's restart to the voters", "error", err)
 	}
 }

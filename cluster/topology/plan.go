@@ -160,10 +160,7 @@ func (s *State) MarkUp(id route.NodeID, generation int64, has bool, vanished ...
 	}
 	m.Down, m.Resigned, m.Refuses, m.Generation = false, false, false, generation
 	m.Missed, m.Returned = s.Epoch+1, s.Epoch+1
-	counts := func(r route.NodeID) bool {
-		m := s.Member(r)
-		return !slices.Contains(vanished, r) || m != nil && m.Keeps
-	}
+	counts := func(r route.NodeID) bool { return s.mayHaveData(r, vanished) }
 	s.updateRows(func(_ uint16, row []route.NodeID) []route.NodeID {
 		switch at := slices.Index(row, id); {
 		case at < 0 || len(row) < 2:
@@ -184,6 +181,12 @@ func (s *State) MarkUp(id route.NodeID, generation int64, has bool, vanished ...
 	if !has {
 		m.HadAllUntil, m.Survivor = 0, false
 	}
+}
+
+// mayHaveData reports whether a member's process may still run, or has left a log.
+func (s *State) mayHaveData(id route.NodeID, vanished []route.NodeID) bool {
+	m := s.Member(id)
+	return !slices.Contains(vanished, id) || m != nil && m.Keeps
 }
 
 // withoutAbandoned removes an abandoned member from a row. If the slot was waiting for that member, the first live

@@ -126,3 +126,26 @@ func (s *State) PreferSurvivor(id route.NodeID, vanished []route.NodeID) {
 	}
 	s.Member(id).HadAllUntil = 0
 }
+
+// DemoteSalvaged is called before MarkUp for a process that has recovered only a part of its data. Any other replica that
+// may have its data is preferred. While those replicas are down, the node stays listed after them, so that it takes over
+// if they are abandoned or return empty. The parameter `vanished` is as for MarkUp.
+func (s *State) DemoteSalvaged(id route.NodeID, vanished []route.NodeID) {
+	if m := s.Member(id); m.Survivor && m.Returned < m.HadAllUntil { // the other replicas are empty, and wait for this node
+		return
+	}
+	s.MarkDown(append(slices.Clone(vanished), id)...)
+	s.updateRows(func(_ uint16, row []route.NodeID) []route.NodeID {
+		if !slices.Contains(row, id) {
+			return row
+		}
+		others := slices.DeleteFunc(slices.Clone(row), func(r route.NodeID) bool { return r == id || !s.mayHaveData(r, vanished) })
+		switch {
+		case len(others) == 0:
+			return row
+		case !s.Member(others[0]).Down: // the replicas' logs may end at different points
+			return others[:1]
+		}
+		return append(others, id)
+	})
+}

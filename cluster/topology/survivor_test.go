@@ -93,3 +93,46 @@ func checkRecovery(t *testing.T, s *State) {
 		t.Errorf("after the recovery, node 3 is %+v", *m)
 	}
 }
+
+// All nodes die at once. Node 1 returns with salvaged data, before or after the others.
+func TestSalvagedCopyComesLast(t *testing.T) {
+	salvaged := func(id route.NodeID) func(*State) {
+		return func(s *State) {
+			s.DemoteSalvaged(id, nil)
+			s.MarkUp(id, 2, true)
+		}
+	}
+	intact := func(s *State) { s.MarkUp(2, 2, true) }
+	empty := func(s *State) { s.MarkUp(2, 2, false) }
+	for _, c := range []struct {
+		name  string
+		steps []func(*State)
+		want  []route.NodeID
+	}{
+		{"the other is down", []func(*State){salvaged(1)}, []route.NodeID{2, 1}},
+		{"the other returns later", []func(*State){salvaged(1), intact}, []route.NodeID{2}},
+		{"the other is back", []func(*State){intact, salvaged(1)}, []route.NodeID{2}},
+		{"the other returns empty", []func(*State){salvaged(1), empty}, []route.NodeID{1}},
+		{"the other has returned empty", []func(*State){empty, salvaged(1)}, []route.NodeID{1}},
+		{"the other is removed", []func(*State){salvaged(1), func(s *State) { s.Remove(2) }}, []route.NodeID{1}},
+		{"both are salvaged", []func(*State){salvaged(1), salvaged(2)}, []route.NodeID{1}},
+	} {
+		for _, oneOwner := range []bool{false, true} {
+			s := &State{OneOwner: oneOwner, Copies: 2}
+			for id := range route.NodeID(2) {
+				s.Members = append(s.Members, Member{ID: id + 1, Host: fmt.Sprint(id), Phase: Serving, Capacity: 1, Generation: 1, Keeps: true})
+			}
+			s.Rebalance()
+			s.MarkDown(1, 2)
+			for _, step := range c.steps {
+				s.Epoch++
+				step(s)
+			}
+			for slot := range uint16(route.Slots) {
+				if got := s.Table.Replicas(slot); !slices.Equal(got, c.want) {
+					t.Fatalf("%s, one owner %v: slot %d is on %v, want %v", c.name, oneOwner, slot, got, c.want)
+				}
+			}
+		}
+	}
+}

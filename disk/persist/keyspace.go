@@ -63,6 +63,9 @@ type Config struct {
 	Passed func()
 	// Salvage is called for each damaged place. If it is nil, Open fails on damage.
 	Salvage func(error)
+	// Salvaged is called if the recovered store may lack changes because of damage. The snapshot that replaces the damaged
+	// files includes the states that it sets. It may be nil.
+	Salvaged func(*Keyspace)
 	// Progress receives the progress of recovery in bytes. It may be nil.
 	Progress func(done, total int64)
 	// Note receives messages for the operator. It may be nil.
@@ -245,6 +248,9 @@ func (k *Keyspace) open() error {
 		go k.run()
 	} else {
 		close(k.done)
+	}
+	if k.hasSalvaged() && k.config.Held == "" && k.config.Salvaged != nil {
+		k.config.Salvaged(k)
 	}
 	err = k.openSnapshots()
 	if err == nil {
