@@ -30,12 +30,14 @@ func (r *Replicator) logRefused(loop int, records []byte) {
 		return
 	}
 	applied, failed := r.loops[loop].players.Applied(records)
-	if r.logApplied(applied); failed.Kind != record.KindChange {
+	r.logApplied(applied)
+	h := r.env.Store.Handle(loop)
+	key := h.Key(uint16(failed.DB), failed.Key)
+	if failed.Kind != record.KindChange || uint64(key.Slot) != failed.Stamp&slotMask { // recovery would refuse a key of another slot too
 		return
 	}
-	h, batch, exists := r.env.Store.Handle(loop), r.env.Stream.NewBatch(), false
+	batch, exists := r.env.Stream.NewBatch(), false
 	defer batch.Clear()
-	key := h.Key(uint16(failed.DB), failed.Key)
 	h.Look(&key, 0, func(it slab.Item) { // at time 0, because the store may keep expired items
 		if exists = true; it.IsObject() && it.Stamp() == failed.Stamp { // the container has a part of the change
 			addContainer(batch, it)

@@ -194,3 +194,14 @@ func TestRefusedFrameIsLoggedAsFarAsApplied(t *testing.T) {
 	n.receive(frameRecords, append(push(record.KindChange, 7, "{a}fits", 2), push(record.KindChange, 8, "{a}differs", 2)...))
 	n.wantRecovered(map[string]string{"{a}early": "x", "{a}late": ""})
 }
+
+// Recovery fails on a record whose key does not belong to its slot, so no such record may be logged.
+func TestRefusedForeignKeyIsNotLogged(t *testing.T) {
+	n := openLogged(t, diotest.New())
+	n.receive(frameRecords, set(n.store, 1, "a", "x"))
+	foreign := &record.Record{Kind: record.KindChange, Type: record.TypePacked, Stamp: 2<<slotBits | uint64(slotOfA), Key: []byte("b")}
+	if got := play(n.Replicator, frame(frameRecords, record.Append(nil, foreign)), 1<<20); got == replyApplied {
+		t.Fatal("a key of another slot was accepted")
+	}
+	n.wantRecovered(map[string]string{"a": "x"})
+}
