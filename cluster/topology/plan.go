@@ -158,7 +158,7 @@ func (s *State) MarkUp(id route.NodeID, generation int64, has bool, vanished ...
 	if m.Generation != generation {
 		s.MarkDown(append(slices.Clone(vanished), id)...)
 	}
-	m.Down, m.Resigned, m.Refuses, m.Generation = false, false, false, generation
+	m.Down, m.Resigned, m.Refuses, m.Awaited, m.Generation = false, false, false, false, generation
 	m.Missed, m.Returned = s.Epoch+1, s.Epoch+1
 	counts := func(r route.NodeID) bool { return s.mayHaveData(r, vanished) }
 	s.updateRows(func(_ uint16, row []route.NodeID) []route.NodeID {

@@ -57,12 +57,13 @@ type Member struct {
 	// See survivor.go.
 	HadAllUntil uint64 `json:"had_all_until,omitempty"` // the epoch in which the member's copy became stale; 0 if it has no stale copy
 	Survivor    bool   `json:"survivor,omitempty"`      // the member has become the owner using that stale copy
+	Awaited     bool   `json:"awaited,omitempty"`       // the member was down when it became the survivor, and has not returned since
 }
 
 // WithStatusOf returns m's description, with the ID and status of the given member.
 func (m Member) WithStatusOf(now Member) Member {
 	m.ID, m.Phase, m.Generation, m.Down, m.Resigned, m.Refuses, m.Had = now.ID, now.Phase, now.Generation, now.Down, now.Resigned, now.Refuses, now.Had
-	m.Missed, m.Returned, m.HadAllUntil, m.Survivor, m.MayLackKeys = now.Missed, now.Returned, now.HadAllUntil, now.Survivor, now.MayLackKeys
+	m.Missed, m.Returned, m.HadAllUntil, m.Survivor, m.Awaited, m.MayLackKeys = now.Missed, now.Returned, now.HadAllUntil, now.Survivor, now.Awaited, now.MayLackKeys
 	return m
 }
 

@@ -122,7 +122,7 @@ func (s *State) PreferSurvivor(id route.NodeID, vanished []route.NodeID) {
 		return []route.NodeID{survivor.ID}
 	})
 	for _, m := range chosen {
-		m.Survivor = true
+		m.Survivor, m.Awaited = true, m.Down
 	}
 	s.Member(id).HadAllUntil = 0
 }
@@ -131,7 +131,7 @@ func (s *State) PreferSurvivor(id route.NodeID, vanished []route.NodeID) {
 // may have its data is preferred. While those replicas are down, the node stays listed after them, so that it takes over
 // if they are abandoned or return empty. The parameter `vanished` is as for MarkUp.
 func (s *State) DemoteSalvaged(id route.NodeID, vanished []route.NodeID) {
-	if m := s.Member(id); m.Survivor && m.Returned < m.HadAllUntil { // the other replicas are empty, and wait for this node
+	if s.Member(id).Awaited { // the other replicas are empty, and wait for this node
 		return
 	}
 	s.MarkDown(append(slices.Clone(vanished), id)...)

@@ -136,3 +136,47 @@ func TestSalvagedCopyComesLast(t *testing.T) {
 		}
 	}
 }
+
+// Node 2 drops out, node 1 returns empty, and node 2 needs salvage. Node 2 keeps the slots unless node 1 has copied them.
+func TestSalvagedSurvivor(t *testing.T) {
+	var all []uint16
+	for slot := range uint16(route.Slots) {
+		all = append(all, slot)
+	}
+	down := func(s *State) { s.MarkDown(2) }
+	up := func(s *State) { s.MarkUp(2, 1, true) }
+	stale := func(s *State) { s.RemoveStaleReplicas(&Copy{To: 2, Slots: all}) }
+	copied := func(s *State) { s.AddReplicas(&Copy{From: 2, To: 1, Generation: 2, Slots: all}) }
+	outage := func(s *State) { s.MarkDown(1, 2) }
+	empty := func(s *State) {
+		s.MarkUp(1, 2, false)
+		s.PreferSurvivor(1, nil)
+	}
+	salvaged := func(s *State) {
+		s.DemoteSalvaged(2, nil)
+		s.MarkUp(2, 2, true)
+	}
+	for _, c := range []struct {
+		name  string
+		steps []func(*State)
+		want  []route.NodeID
+	}{
+		{"it stayed down", []func(*State){down, empty, salvaged}, []route.NodeID{2}},
+		{"it was briefly back", []func(*State){down, up, down, empty, salvaged}, []route.NodeID{2}},
+		{"it has returned and was copied", []func(*State){down, empty, up, copied, outage, salvaged}, []route.NodeID{1, 2}},
+		{"it stayed up and was copied", []func(*State){stale, empty, copied, outage, salvaged}, []route.NodeID{1, 2}},
+	} {
+		s := &State{OneOwner: true, Copies: 2}
+		for id := range route.NodeID(2) {
+			s.Members = append(s.Members, Member{ID: id + 1, Host: fmt.Sprint(id), Phase: Serving, Capacity: 1, Generation: 1, Keeps: true})
+		}
+		s.Rebalance()
+		for _, step := range c.steps {
+			s.Epoch++
+			step(s)
+		}
+		if got := s.Table.Replicas(0); !slices.Equal(got, c.want) {
+			t.Errorf("%s: the replicas are %v, want %v", c.name, got, c.want)
+		}
+	}
+}
