@@ -100,6 +100,7 @@ func FuzzStringChange(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, steps []byte) {
 		s.Lock(name, now)
+		s.Remove(name) // the previous value may fill the store
 		must(t, s.SetString(name, start, 0))
 		c := slab.Change{Kind: slab.KindChange, Key: s.h.Key(0, name)}
 		c.Stamp, c.Value, c.Packed = s.View(name).Stamp()+slab.Slots, append([]byte{byte(TypeString), 0}, steps...), true
