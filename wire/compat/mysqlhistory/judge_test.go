@@ -409,9 +409,27 @@ func (c *comparison) commute(late, early *effects) bool {
 // Such a session protects only the rows of its locking SELECTs, and not the gaps between them.
 func (c *comparison) orderMattersAnyway(steps schedule, p *play, session int) bool {
 	weak := slices.DeleteFunc(slices.Clone(steps), func(s step) bool { return !p.isWeak(s.session) })
-	locksRows := slices.ContainsFunc(weak, func(s step) bool { return strings.HasPrefix(s.text, "select") && locksItsReads(s.text) })
+	locksRows := slices.ContainsFunc(weak, func(s step) bool {
+		return strings.HasPrefix(s.text, "select") && locksItsReads(s.text) && !p.findsNothing(s)
+	})
 	return c.schema.hasTableLocks() || slices.Contains(steps, step{session, setLevel + levels[0]}) ||
 		len(weak) > 0 && (!locksRows || mayInsert.MatchString(steps[len(steps)-1].text))
+}
+
+// findsNothing reports whether every run of a SELECT has returned no rows on MySQL. Below REPEATABLE READ such a SELECT
+// protects nothing, although MySQL keeps the lock of a row for which it has waited.
+func (p *play) findsNothing(query step) bool {
+	var running step
+	for i, s := range p.steps {
+		result := p.outcomes[0][i][query.session]
+		if s.session == query.session && result != "" {
+			running = s
+		}
+		if running == query && result != "" && result != waits && result != "rows " {
+			return false
+		}
+	}
+	return true
 }
 
 // nestedRead matches a SELECT with a subquery, a derived table or a function. Its locking clause does not apply to those.
