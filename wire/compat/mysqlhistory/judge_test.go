@@ -25,6 +25,7 @@ const (
 	stuck         verdict = "locks of different kinds block each other"
 	otherLocks    verdict = "NOWAIT or SKIP LOCKED shows a harmless difference in the locks"
 	mysqlVaries   verdict = "MySQL varies"
+	earlySnapshot verdict = "panda's snapshot begins at a subquery that MySQL skips"
 
 	otherResult verdict = "A RESULT DIFFERS"
 	otherTables verdict = "THE TABLES DIFFER"
@@ -291,7 +292,11 @@ func (c *comparison) judgeOwnOrder(p *play, harmless verdict) verdict {
 	if slices.Equal(p.tables[0], p.tables[1]) {
 		return harmless
 	}
-	switch e := c.replay(c.stages[1], 0, p.completionOrder()); {
+	e := c.replay(c.stages[1], 0, p.completionOrder())
+	if e == nil { // a statement that no longer waits for a deletion locks a wider gap, and can block others
+		e = c.replay(c.stages[1], 0, commitOrder(p.completionOrder()))
+	}
+	switch {
 	case e != nil && slices.Equal(c.withoutGeneratedIDs(e.tables), c.withoutGeneratedIDs(p.tables[1])):
 		return harmless
 	case raced:
@@ -492,6 +497,17 @@ func (p *play) completionOrder() (steps schedule) {
 		}
 	}
 	return steps
+}
+
+// commitOrder arranges steps so that the transactions run one after another, in the order in which they end.
+func commitOrder(steps schedule) (serial schedule) {
+	var open [sessionCount]schedule
+	for i, s := range steps {
+		if open[s.session] = append(open[s.session], s); transactionStarts(steps[:i+1])[s.session] > i {
+			serial, open[s.session] = append(serial, open[s.session]...), nil
+		}
+	}
+	return append(serial, slices.Concat(open[:]...)...)
 }
 
 // replayBothOrders replays a schedule twice. A session's last transaction runs once after the other sessions' open
