@@ -3,7 +3,9 @@ package planner
 import (
 	"slices"
 
+	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/sql/eval"
+	"github.com/pandabeardb/panda/disk/sql/expressions"
 )
 
 // buildOperators sets the operator tree of a SELECT.
@@ -166,6 +168,9 @@ func (b *treeBuilder) build(j *joinPlan, n *joinNest, available TableSet) Operat
 			if scan, ok := inner.(*Scan); ok && scan.Const && i == j.constSteps()-1 && i < len(j.steps)-1 && s.Grouped && len(s.Group) == 0 && s.readsFirstRow() {
 				scan.Kept = step.appendTables(slices.Clone(joined))
 			}
+			if scan, ok := inner.(*Scan); ok && top && len(outside) > 0 && i == j.lastLockedConstStep() {
+				outside = scan.takeInSubqueries(outside)
+			}
 			if top && s.SortsDrivingTable && i == j.drivingStep() {
 				if scan, ok := inner.(*Scan); ok {
 					scan.keepTableOrder()
@@ -181,6 +186,37 @@ func (b *treeBuilder) build(j *joinPlan, n *joinNest, available TableSet) Operat
 		joined = step.appendTables(joined)
 	}
 	return guard(op, outside, top)
+}
+
+// lastLockedConstStep returns the last of the leading steps that lock a row which constants identify, or -1.
+func (j *joinPlan) lastLockedConstStep() int {
+	last := j.constSteps() - 1
+	for last >= 0 && (j.steps[last].table == nil || j.steps[last].table.Lock == disk.LockNone) {
+		last--
+	}
+	return last
+}
+
+// takeInSubqueries moves the conditions with IN (subquery) to a locking scan, and returns the others. A subquery can begin
+// the snapshot, which must include the commit for which the lock has waited.
+func (s *Scan) takeInSubqueries(conditions []eval.Expression) (others []eval.Expression) {
+	for _, e := range conditions {
+		if hasInSubquery(e) {
+			s.Filter = append(s.Filter, e)
+		} else {
+			others = append(others, e)
+		}
+	}
+	return others
+}
+
+func hasInSubquery(condition eval.Expression) (has bool) {
+	eval.Walk(condition, func(e eval.Expression) bool {
+		q, ok := e.(*expressions.SubqueryExpr)
+		has = has || ok && q.IsInSubquery()
+		return !has
+	})
+	return has
 }
 
 // dependsOnlyOnConstTables reports whether only const tables precede an access path and supply its key.

@@ -25,7 +25,6 @@ const (
 	stuck         verdict = "locks of different kinds block each other"
 	otherLocks    verdict = "NOWAIT or SKIP LOCKED shows a harmless difference in the locks"
 	mysqlVaries   verdict = "MySQL varies"
-	earlySnapshot verdict = "panda's snapshot begins at a subquery that MySQL skips"
 
 	otherResult verdict = "A RESULT DIFFERS"
 	otherTables verdict = "THE TABLES DIFFER"

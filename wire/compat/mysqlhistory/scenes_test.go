@@ -279,3 +279,21 @@ func playScene(g *stage, level, steps string) (_ string, raced bool) {
 	}
 	return strings.Join(outcomes, "\n"), raced
 }
+
+// A subquery that does not depend on the locked row must not begin the snapshot before the lock is granted. Otherwise a
+// client that locks, reads and writes back would lose the update for which it has waited.
+func TestSnapshotBeginsAfterTheLock(t *testing.T) {
+	t.Parallel()
+	stages := startPair(t)
+	for _, query := range []string{
+		"select id from t where id=10 and 1 in (select id from u) for update",
+		"select id from t where 5 not in (select id from u) and id=10 lock in share mode",
+		"select id from t where id=10 and 5 in (select id from u) for update",
+		"select count(*), max(b.v) from t a, t b where a.id=10 and b.k > a.k and 1 in (select id from u) for update",
+		"select count(*), a.v from t a, t b where a.id=10 and b.k > a.k and 5 in (select id from u) for update",
+		"select b.id from t a, t b where a.id=10 and b.k > a.k and 1 in (select id from u) order by b.v desc for update",
+		"select id from t where id=15 and 1 in (select id from u) for update",
+	} {
+		compareScene(t, stages, query, "repeatable read", "B update t set v=0 where id=10; A "+query+"; B update u set n=7; B commit; A select n from u")
+	}
+}

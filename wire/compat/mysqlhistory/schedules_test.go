@@ -90,8 +90,6 @@ func (c *comparison) playSchedule(steps schedule, reorder bool) (failure string)
 		v, played := c.judge(steps)
 		if v.fails() && c.onlyMySQLVaries(steps, played) {
 			v = mysqlVaries
-		} else if v == otherResult && c.snapshotBeginsEarly(played) {
-			v = earlySnapshot
 		}
 		c.steps, c.waits = c.steps+played.compared, c.waits+played.count(0, waits)
 		if c.verdicts[v]++; v.fails() || *strict != "" && strings.Contains(string(v), *strict) {
@@ -119,27 +117,6 @@ func (c *comparison) onlyMySQLVaries(steps schedule, failed *play) bool {
 		}
 	}
 	return false
-}
-
-// lockingWithSubquery matches a locking SELECT that has a subquery in its condition.
-var lockingWithSubquery = regexp.MustCompile(`select [^;]* and [^;]*\(select [^;]*(for update|for share|share mode)`)
-
-// snapshotBeginsEarly reports whether MySQL gives panda's last answer if each such SELECT begins the snapshot. The subquery
-// is a plain read, and the plan decides whether it runs when the SELECT finds no row.
-func (c *comparison) snapshotBeginsEarly(failed *play) bool {
-	var steps schedule
-	for i, s := range failed.steps[:failed.compared] {
-		steps = append(steps, s)
-		has := lockingWithSubquery.MatchString(s.text) || strings.HasPrefix(s.text, "call") && lockingWithSubquery.MatchString(c.schema.create())
-		if has && i < failed.compared-1 && failed.outcomes[1][i][s.session] != waits {
-			steps = append(steps, step{s.session, "select count(v) from t0"})
-		}
-	}
-	if len(steps) == failed.compared {
-		return false
-	}
-	v, again := c.judge(steps)
-	return v == same && again.compared >= len(steps) && again.outcomes[1][len(steps)-1] == failed.outcomes[1][failed.compared-1]
 }
 
 // The pattern `overwrites` matches the statements that may overwrite a row with its current values, and captures their
