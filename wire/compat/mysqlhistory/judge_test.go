@@ -292,7 +292,7 @@ func (c *comparison) judgeOwnOrder(p *play, harmless verdict) verdict {
 		return harmless
 	}
 	e := c.replay(c.stages[1], 0, p.completionOrder())
-	if e == nil { // a statement that no longer waits for a deletion locks a wider gap, and can block others
+	if e == nil && p.count(0, deadlock) > p.count(1, deadlock) { // a statement that no longer waits for a deletion locks a wider gap, and can block others
 		e = c.replay(c.stages[1], 0, commitOrder(p.completionOrder()))
 	}
 	switch {
@@ -413,27 +413,34 @@ func (c *comparison) commute(late, early *effects) bool {
 // Such a session protects only the rows of its locking SELECTs, and not the gaps between them.
 func (c *comparison) orderMattersAnyway(steps schedule, p *play, session int) bool {
 	weak := slices.DeleteFunc(slices.Clone(steps), func(s step) bool { return !p.isWeak(s.session) })
-	locksRows := slices.ContainsFunc(weak, func(s step) bool {
-		return strings.HasPrefix(s.text, "select") && locksItsReads(s.text) && !p.findsNothing(s)
-	})
+	selects := slices.DeleteFunc(slices.Clone(weak), func(s step) bool { return !strings.HasPrefix(s.text, "select") || !locksItsReads(s.text) })
+	locksRows := len(selects) > 0
+	if slices.ContainsFunc(selects, p.waitsForNothing) {
+		locksRows = slices.ContainsFunc(selects, func(s step) bool { return s.session != session && !p.waitsForNothing(s) })
+	}
 	return c.schema.hasTableLocks() || slices.Contains(steps, step{session, setLevel + levels[0]}) ||
 		len(weak) > 0 && (!locksRows || mayInsert.MatchString(steps[len(steps)-1].text))
 }
 
-// findsNothing reports whether every run of a SELECT has returned no rows on MySQL. Below REPEATABLE READ such a SELECT
-// protects nothing, although MySQL keeps the lock of a row for which it has waited.
-func (p *play) findsNothing(query step) bool {
+// uniqueLookup matches a condition that may find one row by a constant key. Such a row stays locked in any case.
+var uniqueLookup = regexp.MustCompile(`\b(id|u) = \d`)
+
+// waitsForNothing reports whether every run of a SELECT has waited on MySQL, and then returned no rows. Below REPEATABLE
+// READ, only MySQL keeps the lock of the row for which such a scan has waited.
+func (p *play) waitsForNothing(query step) bool {
 	var running step
 	for i, s := range p.steps {
 		result := p.outcomes[0][i][query.session]
 		if s.session == query.session && result != "" {
-			running = s
+			if running = s; s == query && result != waits {
+				return false
+			}
 		}
 		if running == query && result != "" && result != waits && result != "rows " {
 			return false
 		}
 	}
-	return true
+	return !uniqueLookup.MatchString(query.text)
 }
 
 // nestedRead matches a SELECT with a subquery, a derived table or a function. Its locking clause does not apply to those.
