@@ -44,7 +44,7 @@ var applications = []application{
 	{"gorm", "apps-gorm", ""},
 	{"gitea", "apps-gitea", "repository.*size oauth2_application.id"},
 	{"wordpress", "wordpress", "wp_users.user_pass"},
-	{"mediawiki", "apps-php", "job objectcache page.page_random user.user_password"},
+	{"mediawiki", "apps-php", "job objectcache page.page_random user.user_password recentchanges.rc_id change_tag.ct_rc_id"},
 }
 
 // generated matches the data that differs between any two runs: long hexadecimal IDs, and times from 2026 on as text or
