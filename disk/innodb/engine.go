@@ -159,9 +159,10 @@ func open(folder dio.FS, pool *buffer.Pool, o Options, writes *tablespace.LastWr
 		}
 	}
 	if err == nil && crashed {
-		if err = e.recoverFileNames(); err != nil {
-			e.store.fail(err) // Close must not mark the files as clean
-		}
+		err = e.recoverFileNames()
+	}
+	if err != nil && crashed && e.store != nil {
+		e.store.fail(err) // Close must not mark the files as clean
 	}
 	if err == nil && e.store != nil {
 		err = e.rollBackRecovered()
