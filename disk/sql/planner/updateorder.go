@@ -217,9 +217,12 @@ func (c *ModifyPlan) searchReads(t *Table, column int) bool {
 	return c.Select.nest.anyCondition(names) || slices.ContainsFunc(c.Select.Order, func(o SortKey) bool { return names(o.Expr) })
 }
 
-// IndexCoversSearch reports whether one index of an InnoDB table covers all of the table's columns in the conditions
-// and ORDER BY.
+// IndexCoversSearch reports whether the statement searches an InnoDB table by its primary key, or one index covers all
+// of the table's columns in the conditions and ORDER BY.
 func (c *ModifyPlan) IndexCoversSearch(t *Table) bool {
+	if a := &t.Access; a.Index >= 0 && a.Restricted() && &t.Table.Indexes[a.Index] == t.primaryKey() {
+		return true
+	}
 	searched := *t
 	searched.Used = make([]bool, len(t.Used))
 	for at := range searched.Used {

@@ -22,6 +22,8 @@ func TestUnchangedRows(t *testing.T) {
 				"update s set v=5, w=0 where id=1",
 				"update s set v=5 order by w",
 				"update s set v=5 order by v desc",
+				"update s set v=5 where id=1 and k+w > 0 order by id limit 1",
+				"update s set v=5 where id>=1 and k+w > 0 order by id",
 				"update u straight_join s on s.k=u.id set s.id=1",
 				"insert into s (id) values (1) on duplicate key update v=5",
 				"replace into s (id, k, v, w) values (1, 1, 5, 0)",
