@@ -387,7 +387,7 @@ func (c *comparison) judgeMissingWait(p *play, session int, have string) verdict
 		}
 	case sameResult(early.last, have) && slices.Equal(early.tables, p.tables[1]) && slices.EqualFunc(early.others, late.others, sameResult):
 		return needlessWait
-	case sameLate && (c.commute(late, early) || c.orderMattersAnyway(completed, p, session) || c.onlyPlainReadsDiffer(completed, session) || c.onlyWeakReadsDiffer(completed, p, session)):
+	case sameLate && (c.commute(late, early) || c.orderMattersAnyway(completed, p, session) || c.onlyPlainReadsDiffer(completed, session) || c.onlyWeakReadsDiffer(completed, p, session) || c.onlyFailedInsertsDiffer(completed, p, session)):
 		return needlessWait
 	case sameLate:
 		last := len(completed) - 1
@@ -428,19 +428,41 @@ var uniqueLookup = regexp.MustCompile(`\b(id|u) = \d`)
 // waitsForNothing reports whether every run of a SELECT has waited on MySQL, and then returned no rows. Below REPEATABLE
 // READ, only MySQL keeps the lock of the row for which such a scan has waited.
 func (p *play) waitsForNothing(query step) bool {
+	return !uniqueLookup.MatchString(query.text) && !slices.ContainsFunc(p.runsOf(query), func(r run) bool { return !r.waited || r.result != waits && r.result != "rows " })
+}
+
+// A run is one execution of a statement on MySQL.
+type run struct {
+	waited bool
+	result string
+}
+
+func (p *play) runsOf(statement step) (runs []run) {
 	var running step
 	for i, s := range p.steps {
-		result := p.outcomes[0][i][query.session]
-		if s.session == query.session && result != "" {
-			if running = s; s == query && result != waits {
-				return false
+		result := p.outcomes[0][i][statement.session]
+		if result == "" {
+			continue
+		}
+		resumes := len(runs) > 0 && running == statement && runs[len(runs)-1].result == waits
+		if resumes {
+			runs[len(runs)-1].result = result
+		} else if s.session == statement.session {
+			if running = s; s == statement {
+				runs = append(runs, run{result == waits, result})
 			}
 		}
-		if running == query && result != "" && result != waits && result != "rows " {
-			return false
-		}
 	}
-	return !uniqueLookup.MatchString(query.text)
+	return runs
+}
+
+// onlyFailedInsertsDiffer reports whether the order of the transactions matters only to INSERT IGNOREs of the other sessions
+// that have failed for a missing parent row. Such a statement is rolled back, and is not logged.
+func (c *comparison) onlyFailedInsertsDiffer(steps schedule, p *play, session int) bool {
+	rest := slices.DeleteFunc(slices.Clone(steps), func(s step) bool {
+		return s.session != session && strings.HasPrefix(s.text, "insert ignore") && !slices.ContainsFunc(p.runsOf(s), func(r run) bool { return r.result != noParent })
+	})
+	return len(rest) < len(steps) && c.commute(c.replayBothOrders(rest, session))
 }
 
 // nestedRead matches a SELECT with a subquery, a derived table or a function. Its locking clause does not apply to those.

@@ -45,8 +45,8 @@ type generator struct {
 	mysql8       bool // use the features of mysql8_test.go
 	compared     bool // the results must equal MySQL's, so the statements avoid its faults
 	mixesEngines bool // some tables are not transactional
-	// selectsCall lets plain SELECTs call functions. With statement-based logging, MySQL 5.5 takes locks for a
-	// function's reads even if the function writes nothing. Later versions have corrected that.
+	// selectsCall lets plain SELECTs and the expressions of procedures call functions. With statement-based logging,
+	// MySQL 5.5 takes locks for a function's reads even if the function writes nothing. Later versions have corrected that.
 	selectsCall bool
 }
 
@@ -182,7 +182,11 @@ func (g *generator) programBody(in scope, statements int) string {
 }
 
 func (g *generator) programStatement(in scope) string {
-	switch n := g.IntN(10); {
+	n := g.IntN(10)
+	if n < 7 && in.inProcedure && g.compared && !g.selectsCall {
+		in.functions = 0
+	}
+	switch {
 	case n < 2:
 		return "set x = " + g.subquery(in)
 	case n < 4:

@@ -1,6 +1,9 @@
 package mysqlhistory
 
-import "testing"
+import (
+	"slices"
+	"testing"
+)
 
 // TestNeedlessWaits checks which of MySQL's waits the judge lets panda omit. The table t1 generates ids and has a unique
 // key, and t2 is partitioned.
@@ -22,6 +25,7 @@ func TestNeedlessWaits(t *testing.T) {
 	c.checkPlainReads(t)
 	c.checkGeneratedIDs(t)
 	c.checkWeakReads(t)
+	c.checkFailedInserts(t)
 }
 
 // A wait is needless if it protects only a subquery that MySQL, too, reads without locks.
@@ -83,5 +87,58 @@ func (c *comparison) checkWeakReads(t *testing.T) {
 		if have := c.onlyWeakReadsDiffer(steps, &play{steps: steps}, 1); have != test.excused {
 			t.Errorf("%v: excused: %t, want %t", steps, have, test.excused)
 		}
+	}
+}
+
+// record makes a play from MySQL's outcomes.
+func record(steps schedule, outcomes ...outcome) *play {
+	return &play{steps: steps, outcomes: [2][]outcome{outcomes, outcomes}}
+}
+
+// A key needs no lock for an INSERT IGNORE that was rolled back, but it needs one if the statement has stored a row.
+func (c *comparison) checkFailedInserts(t *testing.T) {
+	insert, update := step{0, "insert ignore into t1 values (60, 0, 60, 0, 0)"}, step{1, "update t1 set u = 60 where id = 10"}
+	for _, test := range []struct {
+		second  step
+		results [2]string
+		excused bool
+	}{
+		{step{0, "do 0"}, [2]string{noParent, "ok 0"}, true},
+		{step{0, "do 0"}, [2]string{"ok 1", "ok 0"}, false},
+		{insert, [2]string{noParent, "ok 1"}, false},
+		{step{0, "update t1 set u = 60 where id = 20"}, [2]string{noParent, "ok 1"}, false},
+	} {
+		steps := schedule{{0, "begin"}, insert, test.second, update}
+		p := record(steps, outcome{"ok 0"}, outcome{test.results[0]}, outcome{test.results[1]}, outcome{1: waits})
+		if have := c.onlyFailedInsertsDiffer(steps, p, 1); have != test.excused {
+			t.Errorf("%v with %q: excused: %t, want %t", steps, test.results, have, test.excused)
+		}
+	}
+}
+
+func TestWaitsForNothing(t *testing.T) {
+	scan, lookup, commit := step{0, "select v from t0 where v = 1 for update"}, step{0, "select v from t0 where id = 10 for update"}, step{1, "commit"}
+	for name, test := range map[string]struct {
+		*play
+		want bool
+	}{
+		"no rows after a wait":  {record(schedule{scan, commit}, outcome{waits}, outcome{"rows ", "ok 0"}), true},
+		"rows after a wait":     {record(schedule{scan, commit}, outcome{waits}, outcome{"rows (1)", "ok 0"}), false},
+		"no wait":               {record(schedule{scan}, outcome{"rows "}), false},
+		"a second run, no wait": {record(schedule{scan, commit, scan}, outcome{waits}, outcome{"rows ", "ok 0"}, outcome{"rows "}), false},
+		"a unique key":          {record(schedule{lookup, commit}, outcome{waits}, outcome{"rows ", "ok 0"}), false},
+	} {
+		if have := test.waitsForNothing(test.steps[0]); have != test.want {
+			t.Errorf("%s: %t, want %t", name, have, test.want)
+		}
+	}
+}
+
+// The serial order keeps every step, and puts a transaction where it has ended, not where it has begun.
+func TestCommitOrder(t *testing.T) {
+	steps := schedule{{0, "begin"}, {0, "do 1"}, {1, "begin"}, {1, "do 2"}, {2, "do 3"}, {1, "commit"}, {0, "do 4"}, {0, "rollback"}, {1, "begin"}, {1, "do 5"}}
+	want := schedule{{0, "begin"}, {1, "begin"}, {2, "do 3"}, {1, "do 2"}, {1, "commit"}, {0, "do 1"}, {0, "do 4"}, {0, "rollback"}, {1, "begin"}, {1, "do 5"}}
+	if have := commitOrder(steps); !slices.Equal(have, want) {
+		t.Errorf("%v, want %v", have, want)
 	}
 }
