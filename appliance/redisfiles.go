@@ -1,11 +1,15 @@
 package appliance
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
+	"slices"
 	"strings"
+	"syscall"
 
 	"github.com/pandabeardb/panda/appliance/config"
 	"github.com/pandabeardb/panda/disk/dio"
@@ -40,6 +44,9 @@ func (p *redisPart) findFiles() error {
 		return nil
 	}
 	folder := c.Persist.Folder
+	if err := cmp.Or(checkLogIsFree(folder), checkLogIsFree(folder+".staging")); err != nil {
+		return err
+	}
 	s.mark = folder + ".loading"
 	if err := s.undo(c); err != nil {
 		return err
@@ -47,12 +54,16 @@ func (p *redisPart) findFiles() error {
 	if err := p.finishMove(); err != nil {
 		return err
 	}
+	hasLog, err := hasKeyspaceFiles(folder)
+	if err != nil {
+		return err
+	}
 	old := filepath.Join(filepath.Dir(folder), c.Redis.Settings.Text("appendfilename"))
 	switch {
 	case isThere(filepath.Join(folder, manifestName(c))):
 		s.path, s.staging = folder, folder+".staging"
 		return os.RemoveAll(s.staging) // left by a start that was killed
-	case isThere(filepath.Join(folder, keyspaceFile)):
+	case hasLog:
 		if !isThere(dump) || isKnownDump(folder, dump) {
 			return nil
 		}
@@ -68,6 +79,55 @@ func (p *redisPart) findFiles() error {
 		return nil
 	}
 	return writeFileDurably(s.mark, s.path)
+}
+
+// The files in the log's directory that hold the keyspace, and the other files that the node writes there.
+var (
+	keyspaceFiles  = regexp.MustCompile(`^(KEYSPACE|\d{16}\.(log|snapshot))$`)
+	auxiliaryFiles = regexp.MustCompile(`^(LOCK|KEYSPACE\.tmp|DUMPS(\.new)?|\d{16}\.snapshot\.temporary)$`)
+)
+
+// hasKeyspaceFiles reports whether a directory holds panda's log. The operator may have removed a damaged keyspaceFile.
+func hasKeyspaceFiles(folder string) (bool, error) {
+	entries, err := os.ReadDir(folder)
+	if err != nil && !errors.Is(err, os.ErrNotExist) {
+		return false, folderError(folder, err)
+	}
+	return slices.ContainsFunc(entries, func(e os.DirEntry) bool { return keyspaceFiles.MatchString(e.Name()) }), nil
+}
+
+func folderError(folder string, err error) error {
+	return fmt.Errorf("%w: %s: %w%s", ErrPersist, folder, err, persistHint(err))
+}
+
+// checkLogIsFree fails if another server has a log open, which findFiles could otherwise rename or remove.
+func checkLogIsFree(folder string) error {
+	if !isThere(filepath.Join(folder, "LOCK")) {
+		return nil
+	}
+	lock, err := lockLog(folder)
+	if err != nil {
+		return folderError(folder, err)
+	}
+	return lock.Close()
+}
+
+// removeLog removes the node's files from a directory, and the directory if that leaves it empty. It may also hold Redis's
+// files under another appendfilename, or be a mount point or a link.
+func removeLog(folder string) error {
+	entries, err := os.ReadDir(folder)
+	if errors.Is(err, os.ErrNotExist) {
+		return nil
+	}
+	for _, e := range entries {
+		if err == nil && (keyspaceFiles.MatchString(e.Name()) || auxiliaryFiles.MatchString(e.Name())) {
+			err = os.Remove(filepath.Join(folder, e.Name()))
+		}
+	}
+	if err == nil && syscall.Rmdir(folder) != nil {
+		err = durable.SyncDir(folder)
+	}
+	return err
 }
 
 func manifestName(c *config.Config) string {
@@ -117,7 +177,7 @@ func (s *redisSource) undo(c *config.Config) error {
 		}
 	case before, redis && !isThere(filepath.Join(folder, keyspaceFile)): // it was not set aside yet
 	default:
-		err = os.RemoveAll(folder)
+		err = removeLog(folder)
 	}
 	if err != nil {
 		return err
