@@ -38,7 +38,7 @@ const (
 // appendFunctionFields adds the function libraries to the state that the next process gets.
 func (p *redisPart) appendFunctionFields(state []slab.Field) []slab.Field {
 	functions, versions := p.functionFields()
-	if srv := p.server; srv != nil {
+	if srv := p.server; srv != nil && p.loaded { // a failed start may not have restored the libraries
 		byName := map[string]int64{}
 		for _, l := range srv.LibraryVersions() {
 			byName[l.Name] = l.Version
