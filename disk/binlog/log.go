@@ -105,7 +105,7 @@ func OpenLog(o LogOptions) (*Log, error) {
 		if err != nil {
 			return err
 		}
-		crashed, incident, err := l.recover()
+		crashed, incident, err := l.recover(store)
 		if err == nil {
 			err = l.recoverGTIDs()
 		}

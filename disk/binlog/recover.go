@@ -24,7 +24,7 @@ const lostCommitsMessage = "committed transactions are missing from the binary l
 
 // recover handles a last file that was not closed: it truncates the file to its committed groups, and returns the new
 // end. If the log and the tables disagree, `incident` is the message that must stop the slaves; otherwise it is empty.
-func (l *Log) recover() (crashed disk.LogPosition, incident string, err error) {
+func (l *Log) recover(store func(disk.LogPosition) error) (crashed disk.LogPosition, incident string, err error) {
 	last, err := l.files.Last()
 	if last.Name == "" {
 		return crashed, "", err
@@ -75,6 +75,11 @@ func (l *Log) recover() (crashed disk.LogPosition, incident string, err error) {
 	}
 	if incident != "" {
 		l.options.Warn(incident + "; slaves will stop and need a new copy. sync_binlog=1 and innodb_flush_log_at_trx_commit=1 prevent this")
+	}
+	if scan.discarded { // the truncation removes the evidence, and this start may fail before it writes the incident
+		if err := store(disk.LogPosition{File: lostFolder + last.Name, Offset: committed}); err != nil {
+			return crashed, "", err
+		}
 	}
 	if !truncated { // otherwise the checksums remain as evidence until the incident is written
 		err = l.files.EndChecksumsAt(last.Name, scan.keep, proven)

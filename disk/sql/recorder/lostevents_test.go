@@ -8,6 +8,7 @@ import (
 
 	"github.com/pandabeardb/panda/disk/binlog"
 	"github.com/pandabeardb/panda/disk/dio/diotest"
+	"github.com/pandabeardb/panda/disk/frm"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 )
 
@@ -44,6 +45,47 @@ func TestLogTruncatedAfterAKillGetsIncident(t *testing.T) {
 	must(t, connect(t, start(t, folder).Server, "test"), "CREATE TABLE m (n INT) ENGINE=MyISAM; INSERT INTO m VALUES (1)")
 	start(t, killAndTruncate(t, folder, 0)).expectIncidents(t, 0)
 	start(t, killAndTruncate(t, folder, 10)).expectIncidents(t, 1)
+}
+
+// Recovery cuts the log before a commit that InnoDB has lost, and so drops a later MyISAM change. If that start then fails,
+// the next one must write the incident.
+func TestIncidentSurvivesFailedStart(t *testing.T) {
+	folder := diotest.New()
+	c := connect(t, start(t, folder).Server, "test")
+	must(t, c, "CREATE TABLE m (n INT) ENGINE=MyISAM; CREATE TABLE a (n INT) ENGINE=InnoDB; INSERT INTO a VALUES (1)")
+	crashed := killAndTruncate(t, folder, 0)
+	must(t, c, "INSERT INTO a VALUES (2); INSERT INTO m VALUES (1)")
+	for _, name := range []string{"log.000001", "log.crc-000001"} {
+		data, err := frm.ReadFile(folder, name)
+		f, failed := crashed.Open(name, 0)
+		if err = errors.Join(err, failed); err == nil {
+			_, err = f.WriteAt(data, 0)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	start(t, killAndTruncate(t, crashed, 0)).expectIncidents(t, 1)
+	crashed.Before(func(e diotest.Event) error {
+		if e.Name == "log.000002" && e.Call == "write" {
+			return syscall.ENOSPC
+		}
+		return nil
+	})
+	s, err := open(crashed)
+	if !errors.Is(err, syscall.ENOSPC) {
+		t.Fatal(err)
+	}
+	if err := s.close(); err != nil {
+		t.Fatal(err)
+	}
+	crashed.Before(nil)
+	s = start(t, crashed)
+	s.expectIncidents(t, 1)
+	if err := s.close(); err != nil {
+		t.Fatal(err)
+	}
+	start(t, crashed).expectIncidents(t, 1)
 }
 
 // The stored position reveals a truncation even without the checksums. An earlier incident does not change that.
