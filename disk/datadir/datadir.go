@@ -231,13 +231,16 @@ func open(folder dio.FS, path string, o Options) (*Dir, error) {
 		BackUp: o.BackUpMyISAM && !o.Replica, IsTransient: isAlterCopy})
 	d.archive, d.csv = archive.New(folder, o.Write, d.boot()), csv.New(folder, o.Write, d.boot(), o.Damaged)
 	if o.Write { // crash recovery finishes before any table is opened
-		_, err = innodbOf(d)
+		e, err := innodbOf(d)
 		for _, step := range []func() error{d.recoverPartitionDDL, d.recoverExchange, d.removeLeftovers, d.recoverRenames, d.markPersonality, d.resumePrepared} {
 			if err == nil { // removeLeftovers would drop the copy that a failed step still needs
 				err = step()
 			}
 		}
 		if err != nil {
+			if e != nil { // its cleaner would otherwise write to the files after a retry has opened them
+				e.Abandon(err)
+			}
 			d.unlock()
 			return nil, err
 		}

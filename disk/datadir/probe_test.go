@@ -7,7 +7,9 @@ import (
 	"testing"
 
 	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/dio"
 	"github.com/pandabeardb/panda/disk/dio/diotest"
+	"github.com/pandabeardb/panda/disk/innodb"
 	"github.com/pandabeardb/panda/internal/testenv"
 )
 
@@ -87,7 +89,7 @@ func TestExchangeWithoutDescriptors(t *testing.T) {
 
 // A start that cannot read a recovery file leaves the work to the next start.
 func TestRecoveryWithFailedLookup(t *testing.T) {
-	for _, engines := range [][2]string{{"InnoDB", "MyISAM"}, {"InnoDB", "InnoDB"}, {"MyISAM", "MyISAM"}}[:testenv.Scale(1, 3)] {
+	for _, engines := range [][2]string{{"InnoDB", "MyISAM"}, {"InnoDB", "InnoDB"}, {"MyISAM", "MyISAM"}}[:testenv.Scale(2, 3)] {
 		m := diotest.New()
 		d := openWithSchema(t, m)
 		old, err := makeFilled(d, "t", engines[0], 2)
@@ -101,6 +103,7 @@ func TestRecoveryWithFailedLookup(t *testing.T) {
 			return nil
 		})
 		mustSucceed(t, d.Replace(old, by))
+		mustSucceed(t, crashed.Remove(innodb.InUseFile)) // as after a crash of 1.0.0-rc1
 		for n, hasFailed := 1, true; hasFailed; n++ {
 			m := crashed.Crash(killed)
 			failed := refuseDescriptors(m, n, 1, syscall.ENOMEM)
@@ -110,6 +113,45 @@ func TestRecoveryWithFailedLookup(t *testing.T) {
 			}
 			hasFailed = failed()
 		}
+	}
+}
+
+// A redoCountingFS counts the open handles of the first redo log file.
+type redoCountingFS struct {
+	dio.FS
+	open int
+}
+
+type countedRedoFile struct {
+	dio.File
+	folder *redoCountingFS
+}
+
+func (c *redoCountingFS) Open(name string, mode dio.Mode) (dio.File, error) {
+	f, err := c.FS.Open(name, mode)
+	if err != nil || name != firstRedoLog {
+		return f, err
+	}
+	c.open++
+	return countedRedoFile{f, c}, nil
+}
+
+func (f countedRedoFile) Close() error {
+	f.folder.open--
+	return f.File.Close()
+}
+
+// A cluster retries Open in the same process, so a failed attempt must not leave an engine that can still write.
+func TestFailedOpenClosesInnoDB(t *testing.T) {
+	base := diotest.New()
+	openWithSchema(t, base)
+	for n, hasFailed := 1, true; hasFailed; n++ {
+		m := base.Crash(killed)
+		failed, folder := refuseDescriptors(m, n, 1, syscall.ENOMEM), &redoCountingFS{FS: m}
+		if _, err := OpenFolder(folder, Options{Write: true, PoolBytes: 1}); err != nil && folder.open != 0 {
+			t.Errorf("call %d (%v): the redo log is still open", n, err)
+		}
+		hasFailed = failed()
 	}
 }
 

@@ -193,7 +193,14 @@ func recoverFiles(folder dio.FS, names []string, size LogSize, writes *tablespac
 	if err != nil {
 		return false, err
 	}
-	crashed, err = tablespace.RecoverLog(folder, names, writes, func(skipped []uint32) error { return checkSkippedSpaces(folder, names, skipped) })
+	crashed, err = tablespace.RecoverLog(folder, names, writes, func(skipped []uint32) error {
+		if len(skipped) > 0 {
+			if err := checkSkippedSpaces(folder, names, skipped); err != nil {
+				return err
+			}
+		}
+		return markInUse(folder) // the crashed server may not have left the file, and the empty log will not show the crash
+	})
 	if errors.Is(err, io.EOF) {
 		err = fmt.Errorf("%s is cut short; put back the latest version of the whole file, or restore a backup", names[len(names)-1])
 	}
@@ -240,6 +247,14 @@ func (e *Engine) Close() error {
 		}
 	}
 	return errors.Join(err, e.system.Close())
+}
+
+// Abandon closes the files after a failed start. It leaves them as a crash does, so that the next start recovers them.
+func (e *Engine) Abandon(cause error) {
+	if e.store != nil {
+		e.store.fail(cause)
+	}
+	e.Close() // it returns the cause
 }
 
 // Open opens a table.

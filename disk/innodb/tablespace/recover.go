@@ -42,9 +42,8 @@ type recoveredPage struct {
 var errTorn = errors.New("the page is damaged, and the doublewrite buffer has no recent copy; restore a backup")
 
 // RecoverLog performs crash recovery: it replays the redo log and repairs torn pages. The directory is then in the
-// state of a clean shutdown. The result `crashed` reports whether recovery was needed. If the log has changes for spaces
-// without a file, the callback `confirm` is called with their IDs before the log is emptied. The parameter `writes` may
-// be nil.
+// state of a clean shutdown. The result `crashed` reports whether recovery was needed. The callback `confirm` is called
+// before the log is emptied, with the IDs of the spaces that have changes and no file. The parameter `writes` may be nil.
 func RecoverLog(folder dio.FS, names []string, writes *LastWrites, confirm func(skipped []uint32) error) (crashed bool, err error) {
 	log, err := redo.Open(folder)
 	if err != nil {
@@ -82,7 +81,7 @@ func RecoverLog(folder dio.FS, names []string, writes *LastWrites, confirm func(
 	if err == nil {
 		err = r.write()
 	}
-	if err == nil && len(r.skipped) > 0 {
+	if err == nil {
 		err = confirm(r.skipped)
 	}
 	if err == nil {
