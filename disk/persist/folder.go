@@ -14,7 +14,8 @@ import (
 
 // The KEYSPACE file is a few lines of text that identify the folder. It records the base of the sequence numbers and the
 // last log segment known to exist. If there is no log to reveal a missing snapshot, the file also records the newest
-// snapshot known to exist. The file is replaced atomically at every start and whenever these values change.
+// snapshot known to exist. Salvage records its snapshot in advance. The file is replaced atomically at every start and
+// whenever these values change.
 const (
 	lockName      = "LOCK"
 	folderName    = "KEYSPACE"
@@ -27,7 +28,7 @@ const (
 type manifest struct {
 	base    uint64 // base of the sequence numbers
 	segment uint64 // last durable log segment; 0 if there is none
-	newest  uint64 // number of the newest snapshot; 0 if there is none yet or the log determines it
+	newest  uint64 // the newest snapshot must have at least this number; 0 if none is required
 }
 
 // text formats m as the content of the KEYSPACE file.
@@ -98,7 +99,7 @@ func (k *Keyspace) checkNewest() error {
 	if err != nil || header.Serial >= k.newest {
 		return nil // the error is reported when the snapshot is read
 	}
-	err = fmt.Errorf("%w: number %d", ErrSnapshot, k.newest)
+	err = fmt.Errorf("%w: number %d was removed, or a salvage was interrupted", ErrSnapshot, k.newest)
 	if k.config.Salvage != nil {
 		k.salvage(err)
 		k.newest, err = 0, nil

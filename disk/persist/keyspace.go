@@ -234,6 +234,9 @@ func (k *Keyspace) open() error {
 	if err == nil {
 		err = k.checkLogged(tail)
 	}
+	if err == nil && k.hasSalvaged() {
+		err = k.requireNextSnapshot()
+	}
 	if err != nil {
 		return err
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/pandabeardb/panda/disk/snapshot"
 	"github.com/pandabeardb/panda/slab"
 )
 
@@ -17,6 +18,17 @@ func (k *Keyspace) salvage(damage error) {
 
 // hasSalvaged reports whether Open has skipped damage, and has yet to take the snapshot that follows.
 func (k *Keyspace) hasSalvaged() bool { return k.ahead == sequencesSalvaged }
+
+// requireNextSnapshot names the snapshot that will end the salvage in the KEYSPACE file. It must precede every other change
+// to the folder, because those remove the signs of a missing or truncated file. If the salvage is interrupted, the next
+// start misses that snapshot instead.
+func (k *Keyspace) requireNextSnapshot() error {
+	serial, err := snapshot.NextSerial(k.disk, ".")
+	if err != nil {
+		return err
+	}
+	return k.changeFolder(func(m *manifest) { m.newest = serial })
+}
 
 // A keySet collects the descriptions of keys from several goroutines.
 type keySet struct {

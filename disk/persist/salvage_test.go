@@ -184,3 +184,56 @@ func TestSalvageCanBeRepeated(t *testing.T) {
 		r.close()
 	}
 }
+
+// Salvage removes the signs of some kinds of damage before it takes its snapshot. If the power fails meanwhile, the next
+// start must not take the folder for intact. With a saved store, the folder is complete once it has that snapshot.
+func TestInterruptedSalvageIsNoticed(t *testing.T) {
+	for _, mode := range []Mode{ModeLog, ModeSnapshot} {
+		for _, isHeld := range []bool{false, true} {
+			disk := diotest.New()
+			c := testConfig(disk, mode, FsyncAlways)
+			r := open(t, c)
+			r.set(0, "key", []byte("value"), slab.Spec{})
+			if err := r.k.Close(); err != nil {
+				t.Fatal(err)
+			}
+			if err := errors.Join(disk.Remove(append(logFiles(t, disk), "0000000000000001.snapshot")[0]), disk.SyncFolder(".")); err != nil {
+				t.Fatal(err)
+			}
+			var mu sync.Mutex
+			var crashes []*diotest.FS
+			disk.Before(func(e diotest.Event) error {
+				mu.Lock()
+				defer mu.Unlock()
+				if e.Call != "read" {
+					crashes = append(crashes, disk.Crash(diotest.Tears(1)[len(crashes)%3]))
+				}
+				return nil
+			})
+			salvaging := c
+			salvaging.Salvage, salvaging.Salvaged = func(error) {}, func(k *Keyspace) { k.SetState("salvaged", []byte("yes")) }
+			if isHeld {
+				salvaging.Held = r.k.Mark()
+				r.reopen(salvaging)
+			} else {
+				r.store.Close()
+				r = open(t, salvaging)
+			}
+			r.close()
+			for i, crashed := range append(crashes, disk) {
+				crashed.Before(nil)
+				c.Disk = crashed
+				r, err := tryOpen(t, c)
+				if IsDamage(err) && crashed != disk {
+					continue
+				} else if err != nil {
+					t.Fatal(err)
+				}
+				if len(r.contents()) == 0 && r.k.State("salvaged") == nil {
+					t.Errorf("mode %d, saved store %v, call %d: the key is lost without a sign", mode, isHeld, i)
+				}
+				r.close()
+			}
+		}
+	}
+}

@@ -92,22 +92,19 @@ func Create(disk dio.FS, folder string, options Options) (*Writer, error) {
 	if _, newest, _, err := Newest(disk, folder); err == nil && newest.Begin > options.Begin {
 		return nil, ErrGroup
 	}
-	serials, err := published(disk, folder)
+	serial, err := NextSerial(disk, folder)
 	if err != nil {
 		return nil, err
 	}
 	w := &Writer{
 		disk: disk, folder: folder,
-		header: Header{Serial: 1, Identity: rand.Uint64(), Begin: options.Begin, CreatedMS: options.CreatedMS, Logged: options.Logged},
+		header: Header{Serial: serial, Identity: rand.Uint64(), Begin: options.Begin, CreatedMS: options.CreatedMS, Logged: options.Logged},
 		keep:   options.Keep,
 		at:     -1,
 		offset: dio.BlockSize,
 		free:   make(chan *stage, stages),
 		full:   make(chan *stage, stages),
 		ended:  make(chan struct{}),
-	}
-	if len(serials) > 0 {
-		w.header.Serial = serials[len(serials)-1] + 1
 	}
 	if options.Keep == 0 {
 		w.keep = keepDefault
@@ -121,6 +118,15 @@ func Create(disk dio.FS, folder string, options Options) (*Writer, error) {
 	}
 	go w.run()
 	return w, nil
+}
+
+// NextSerial returns the number that Create gives to the folder's next snapshot.
+func NextSerial(disk dio.FS, folder string) (uint64, error) {
+	serials, err := published(disk, folder)
+	if err != nil || len(serials) == 0 {
+		return 1, err
+	}
+	return serials[len(serials)-1] + 1, nil
 }
 
 // begin creates the file and writes its header.
