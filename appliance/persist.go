@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -57,6 +58,10 @@ func (n *Node) openKeyspace() error {
 	}
 	c.Held = n.restoredMark()
 	n.heldMark = c.Held
+	isNamed := slices.ContainsFunc(n.store.Restart().State, func(f slab.Field) bool { return f.Name == memberState })
+	if !isNamed && n.config.Cluster.Listen != "" && c.Mode == persist.ModeLog { // 1.0.0-rc1 stored the name only in the folder
+		c.HeldLacks = memberState
+	}
 	if n.tier != nil {
 		c.FetchTier = n.fetchTier
 	}
@@ -80,7 +85,7 @@ func (n *Node) openKeyspace() error {
 	if err != nil {
 		return fmt.Errorf("%w: %s: %w%s", ErrPersist, p.Folder, err, persistHint(err))
 	}
-	if name := fieldOf(n.store.Restart().State, memberState); c.Held != "" && name != "" { // with a matching memory file, Open reads no state from the folder
+	if name := fieldOf(n.store.Restart().State, memberState); c.Held != "" && name != "" { // with a matching memory file, Open has not read it from the folder
 		n.keyspace.SetState(memberState, []byte(name))
 	}
 	r := n.keyspace.Recovery()

@@ -1,11 +1,13 @@
 package appliance
 
 import (
+	"errors"
 	"fmt"
 	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -14,6 +16,7 @@ import (
 
 	"github.com/pandabeardb/panda/internal/ports"
 	"github.com/pandabeardb/panda/internal/testenv"
+	"github.com/pandabeardb/panda/slab"
 	"github.com/pandabeardb/panda/wire/redis/redistest"
 )
 
@@ -283,5 +286,34 @@ func TestWarmRestartKeepsTheFoldersStates(t *testing.T) {
 	}
 	if restart(t.TempDir()); len(n.keyspace.State(memberState)) > 0 {
 		t.Error("an empty folder counts as the member's data")
+	}
+}
+
+// The memory file of 1.0.0-rc1 lacks the membership's name, which is then in the data folder's log or snapshot.
+func TestWarmRestartFindsTheMembershipInTheFolder(t *testing.T) {
+	for _, hasSnapshot := range []bool{false, true} {
+		settings := []string{"memory.file", filepath.Join(t.TempDir(), "memory"), "memory.limit", "16MB", "persist.mode", "log", "persist.folder", t.TempDir()}
+		n := startMember(t, "host", settings...)
+		n.dataOwner().Set("cluster/1")
+		n.dataOwner().Set("cluster/2")
+		if hasSnapshot {
+			if err := n.keyspace.Snapshot(); err != nil {
+				t.Fatal(err)
+			}
+		}
+		n.saveAtEnd()
+		end(t, n)
+		now := time.Now().UnixMilli()
+		if err := n.openStore(now); err != nil {
+			t.Fatal(err)
+		}
+		state := slices.DeleteFunc(slices.Clone(n.store.Restart().State), func(f slab.Field) bool { return f.Name == memberState })
+		if err := errors.Join(n.store.Save(now, state, nil), n.store.Close()); err != nil {
+			t.Fatal(err)
+		}
+		n = startMember(t, "host", settings...)
+		if got := n.dataOwner().AtStart; got != "cluster/2" || !n.store.Restart().Restored {
+			t.Errorf("with a snapshot %v: the name is %q; warm: %v", hasSnapshot, got, n.store.Restart().Restored)
+		}
 	}
 }

@@ -55,6 +55,8 @@ type Config struct {
 	// Held is set if Open is given a saved store. It is what Mark returned when that store was saved. Such a store is
 	// already complete, so Open only finds the end of the log. Held is "" for an empty store.
 	Held string
+	// HeldLacks names a state that was not saved with that store, so that Open must find it in the folder. It may be "".
+	HeldLacks string
 
 	// FetchTier reads values from the store's tier, and blocks until they arrive. It is nil if there is no tier.
 	FetchTier func([]TierFetch)

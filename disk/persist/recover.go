@@ -175,10 +175,20 @@ func (k *Keyspace) resume(base uint64) (*effectlog.Tail, error) {
 			return ErrHeld
 		}
 		k.resumeJournal(b.Records)
+		k.resumeLackingState(b.Records)
 		return nil
 	})
 	if err != nil {
 		return nil, err
+	}
+	if _, isLogged := k.states[k.config.HeldLacks]; k.config.HeldLacks != "" && !isLogged && found {
+		_, err := snapshot.Read(k.disk, name, snapshot.ReadOptions{Progress: k.config.Progress}, func(b *snapshot.Batch) error {
+			k.resumeLackingState(b.Records)
+			return nil
+		})
+		if err != nil { // the saved store does not need the snapshot
+			k.note("cannot read the newest snapshot", err)
+		}
 	}
 	k.recovery.Group = record.Group(group)
 	k.continueAfter(max(record.Group(group), tail.Group, end))

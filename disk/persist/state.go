@@ -35,6 +35,19 @@ func (k *Keyspace) FlushAll(name string, value []byte) {
 	k.stream.FlushAll(stateRecord(name, value))
 }
 
+// resumeLackingState restores the state Config.HeldLacks from records of the log or of a snapshot.
+func (k *Keyspace) resumeLackingState(records []byte) {
+	for name := k.config.HeldLacks; name != "" && len(records) > 0; {
+		kind, _, n := record.Peek(records)
+		if kind == record.KindState {
+			if r, _ := record.ParseChecked(records); string(r.Key) == name {
+				k.states[name] = bytes.Clone(r.Value)
+			}
+		}
+		records = records[n:]
+	}
+}
+
 // State returns the value last passed to SetState under `name`, even if that call was made before a restart.
 func (k *Keyspace) State(name string) []byte {
 	k.stateMu.Lock()
