@@ -1,7 +1,6 @@
 package topology
 
 import (
-	"encoding/base64"
 	"iter"
 	"slices"
 
@@ -158,7 +157,7 @@ func (s *State) MarkUp(id route.NodeID, generation int64, has bool, vanished ...
 	if m.Generation != generation {
 		s.MarkDown(append(slices.Clone(vanished), id)...)
 	}
-	m.Down, m.Resigned, m.Refuses, m.Awaited, m.Generation = false, false, false, false, generation
+	m.Down, m.Resigned, m.Refuses, m.Awaited, m.Generation = false, false, false, "", generation
 	m.Missed, m.Returned = s.Epoch+1, s.Epoch+1
 	counts := func(r route.NodeID) bool { return s.mayHaveData(r, vanished) }
 	s.updateRows(func(_ uint16, row []route.NodeID) []route.NodeID {
@@ -203,14 +202,14 @@ func withoutAbandoned(row []route.NodeID, id route.NodeID, lives map[route.NodeI
 // MarkLost reassigns the replicas of a dead member. If the member returns, it gets the same slots again, because it may
 // have missed only a few changes.
 func (s *State) MarkLost(id route.NodeID) {
-	had := make([]byte, route.Slots/8)
+	var had slotBits
 	for slot := range uint16(route.Slots) {
 		if s.Target.Has(slot, id) {
-			had[slot/8] |= 1 << (slot % 8)
+			had.add(slot)
 		}
 	}
 	m := s.Member(id)
-	m.Phase, m.Had = Lost, base64.StdEncoding.EncodeToString(had)
+	m.Phase, m.Had = Lost, had.String()
 	s.Rebalance()
 	lives := s.living()
 	s.updateRows(func(_ uint16, row []route.NodeID) []route.NodeID {
@@ -238,13 +237,13 @@ func (s *State) RestoreLost(id route.NodeID) {
 // TargetSlots returns the slots that Target assigns to a member. For a lost member, it returns the slots that were
 // assigned before it was marked lost.
 func (s *State) TargetSlots(id route.NodeID) iter.Seq[uint16] {
-	var had []byte
+	var had slotBits
 	if m := s.Member(id); m != nil && m.Phase == Lost {
-		had, _ = base64.StdEncoding.DecodeString(m.Had) // empty if an older version marked the member as lost
+		had = parseSlotBits(m.Had) // empty if an older version marked the member as lost
 	}
 	return func(yield func(uint16) bool) {
 		for slot := range uint16(route.Slots) {
-			if (s.Target.Has(slot, id) || int(slot/8) < len(had) && had[slot/8]>>(slot%8)&1 != 0) && !yield(slot) {
+			if (s.Target.Has(slot, id) || had.has(slot)) && !yield(slot) {
 				return
 			}
 		}

@@ -57,7 +57,7 @@ type Member struct {
 	// See survivor.go.
 	HadAllUntil uint64 `json:"had_all_until,omitempty"` // the epoch in which the member's copy became stale; 0 if it has no stale copy
 	Survivor    bool   `json:"survivor,omitempty"`      // the member has become the owner using that stale copy
-	Awaited     bool   `json:"awaited,omitempty"`       // the member was down when it became the survivor, and has not returned since
+	Awaited     string `json:"awaited_slots,omitempty"` // the slots that wait for the member as their survivor while it is down, encoded like Had
 }
 
 // WithStatusOf returns m's description, with the ID and status of the given member.

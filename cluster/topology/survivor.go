@@ -107,7 +107,7 @@ func (s *State) PreferSurvivor(id route.NodeID, vanished []route.NodeID) {
 	if !s.HasSurvivor(id, vanished) || s.OneOwner && s.Table.Owner(0) != id {
 		return
 	}
-	var chosen []*Member
+	chosen := map[*Member][]uint16{}
 	s.updateRows(func(slot uint16, row []route.NodeID) []route.NodeID {
 		if len(row) == 0 || row[0] != id {
 			return row
@@ -116,13 +116,19 @@ func (s *State) PreferSurvivor(id route.NodeID, vanished []route.NodeID) {
 		if survivor == nil {
 			return row
 		}
-		if chosen = append(chosen, survivor); survivor.Down {
+		if chosen[survivor] = append(chosen[survivor], slot); survivor.Down {
 			return []route.NodeID{survivor.ID, id}
 		}
 		return []route.NodeID{survivor.ID}
 	})
-	for _, m := range chosen {
-		m.Survivor, m.Awaited = true, m.Down
+	for m, slots := range chosen {
+		if m.Survivor = true; m.Down {
+			awaited := parseSlotBits(m.Awaited)
+			for _, slot := range slots {
+				awaited.add(slot)
+			}
+			m.Awaited = awaited.String()
+		}
 	}
 	s.Member(id).HadAllUntil = 0
 }
@@ -131,12 +137,10 @@ func (s *State) PreferSurvivor(id route.NodeID, vanished []route.NodeID) {
 // may have its data is preferred. While those replicas are down, the node stays listed after them, so that it takes over
 // if they are abandoned or return empty. The parameter `vanished` is as for MarkUp.
 func (s *State) DemoteSalvaged(id route.NodeID, vanished []route.NodeID) {
-	if s.Member(id).Awaited { // the other replicas are empty, and wait for this node
-		return
-	}
+	awaited := parseSlotBits(s.Member(id).Awaited) // the other replicas of these slots are empty
 	s.MarkDown(append(slices.Clone(vanished), id)...)
-	s.updateRows(func(_ uint16, row []route.NodeID) []route.NodeID {
-		if !slices.Contains(row, id) {
+	s.updateRows(func(slot uint16, row []route.NodeID) []route.NodeID {
+		if !slices.Contains(row, id) || awaited.has(slot) {
 			return row
 		}
 		others := slices.DeleteFunc(slices.Clone(row), func(r route.NodeID) bool { return r == id || !s.mayHaveData(r, vanished) })

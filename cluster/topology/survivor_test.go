@@ -180,3 +180,31 @@ func TestSalvagedSurvivor(t *testing.T) {
 		}
 	}
 }
+
+// Nodes 2 and 3 die together, and node 1 returns empty. Node 2 then needs salvage. It keeps the slots that it shares with
+// node 1, but not those of which node 3 has an intact copy.
+func TestSalvagedSurvivorYieldsItsOtherSlots(t *testing.T) {
+	s := &State{Copies: 2}
+	for id := range route.NodeID(3) {
+		s.Members = append(s.Members, Member{ID: id + 1, Host: fmt.Sprint(id), Phase: Serving, Capacity: 1, Generation: 1, Keeps: true})
+	}
+	s.Rebalance()
+	s.MarkDown(2, 3)
+	s.Epoch++
+	s.MarkUp(1, 2, false)
+	s.PreferSurvivor(1, nil)
+	s.Epoch++
+	s.DemoteSalvaged(2, nil)
+	s.MarkUp(2, 2, true)
+	s.Epoch++
+	s.MarkUp(3, 2, true)
+	for slot := range uint16(route.Slots) {
+		want := []route.NodeID{2}
+		if s.Target.Has(slot, 3) {
+			want[0] = 3
+		}
+		if got := s.Table.Replicas(slot); !slices.Equal(got, want) {
+			t.Fatalf("slot %d of %v is on %v, want %v", slot, s.Target.Replicas(slot), got, want)
+		}
+	}
+}
