@@ -30,11 +30,15 @@ func (r *Replicator) logRefused(loop int, records []byte) {
 		return
 	}
 	applied, failed := r.loops[loop].players.Applied(records)
-	r.logApplied(applied)
+	r.logApplied(r.appendRefusedKey(applied, loop, &failed)) // one call, so that a crash leaves all parts of a container or none
+}
+
+// appendRefusedKey appends the records that describe what a failed change has done to its key.
+func (r *Replicator) appendRefusedKey(records []byte, loop int, failed *record.Record) []byte {
 	h := r.env.Store.Handle(loop)
 	key := h.Key(uint16(failed.DB), failed.Key)
 	if failed.Kind != record.KindChange || uint64(key.Slot) != failed.Stamp&slotMask { // recovery would refuse a key of another slot too
-		return
+		return records
 	}
 	batch, exists := r.env.Stream.NewBatch(), false
 	defer batch.Clear()
@@ -48,9 +52,10 @@ func (r *Replicator) logRefused(loop int, records []byte) {
 	}
 	for _, chunk := range batch.AppendChunks(nil) {
 		for e := range chunk.All() {
-			r.logApplied(e.Bytes(nil))
+			records = append(records, e.Bytes(nil)...)
 		}
 	}
+	return records
 }
 
 // logClosesGroups reports whether the log's writer closes the groups. It does so if there is a log and replies wait for

@@ -1,6 +1,8 @@
 package replica
 
 import (
+	"encoding/binary"
+	"runtime"
 	"slices"
 	"testing"
 
@@ -204,4 +206,49 @@ func TestRefusedForeignKeyIsNotLogged(t *testing.T) {
 		t.Fatal("a key of another slot was accepted")
 	}
 	n.wantRecovered(map[string]string{"a": "x"})
+}
+
+// A refused change makes the replica log the whole container. A crash must not leave only some of its parts, so they
+// belong to one group, however often the log's writer closes groups.
+func TestRefusedContainerIsLoggedInOneGroup(t *testing.T) {
+	r, store := newReceiver(t, func(env *Env) {
+		env.Store.UseObjects(object.NewKeeper(env.Store, object.NewShared(), 1))
+		env.HasLog = true
+		env.Stream.Log(func() {})
+		env.Router.Store(ownedBy(slotOfA, 1, 2))
+	})
+	if err := store.SetLimit(8 * partBytesMax); err != nil {
+		t.Fatal(err)
+	}
+	apply := func(kind record.Kind, seq uint64, steps []byte) string {
+		b := record.Append(nil, &record.Record{Kind: kind, Type: record.TypePacked, Stamp: seq<<slotBits | uint64(slotOfA), Key: []byte("a"), Value: append([]byte{byte(object.TypeHash), 0}, steps...)})
+		return play(r, frame(frameRecords, b), len(b)+frameHead)
+	}
+	var fields []byte
+	for i, value := 0, make([]byte, 60_000); len(fields) < 3*partBytesMax; i++ {
+		fields = append(binary.AppendUvarint(append(fields, byte(object.PutEntry), 1, byte(i)), uint64(len(value))), value...)
+	}
+	if got := apply(record.KindSet, 1, fields); got != replyApplied {
+		t.Fatal(got)
+	}
+	var groups []int // the number of records in each group that has any
+	cut := func() {
+		_, chunks := r.env.Stream.Cut()
+		n := 0
+		for _, c := range chunks {
+			n += c.Records
+		}
+		if r.env.Stream.Done(); n > 0 {
+			groups = append(groups, n)
+		}
+	}
+	cut()
+	reply := make(chan string, 1)
+	go func() { reply <- apply(record.KindChange, 2, []byte{byte(object.PutEntry), 1, 'f', 1, 'v', 0xff}) }()
+	for groups = nil; len(reply) == 0; runtime.Gosched() {
+		cut()
+	}
+	if cut(); <-reply == replyApplied || len(groups) != 1 || groups[0] < 2 {
+		t.Errorf("the groups have %v records", groups)
+	}
 }
