@@ -50,6 +50,8 @@ type session struct {
 	settings   mysql.Settings
 	rolledBack bool // the rollback of the transaction has not been reported to the client yet
 
+	hasAttached bool // a server has admitted the connection
+
 	returnAt time.Time // when a read-port session tries the nearest replica again; zero: it already uses that replica
 
 	request        request
@@ -309,7 +311,9 @@ func (s *session) attach(want *search) (*attachment, error) {
 		if access == onCurrentReplica { // the leader may be lost between two attempts
 			access = s.front.readerAccess(shard)
 		}
-		a, err := s.front.open(ctx, node, &call{Op: callOpen, Shard: shard, Access: access, Client: s.client, DefaultShard: s.defaultShard}, s.hangUp)
+		q := &call{Op: callOpen, Shard: shard, Access: access, Client: s.client, DefaultShard: s.defaultShard}
+		q.Client.Continues = s.hasAttached
+		a, err := s.front.open(ctx, node, q, s.hangUp)
 		if err != nil {
 			return err
 		}
@@ -320,6 +324,7 @@ func (s *session) attach(want *search) (*attachment, error) {
 		if s.shard = shard; s.client.ReadOnly && s.returnAt.IsZero() && slices.Index(s.front.config.Directory.Replicas(shard), node) > 0 {
 			s.returnAt = time.Now().Add(detourTime)
 		}
+		s.hasAttached = true
 		s.link.Store(a)
 		return nil
 	})

@@ -25,7 +25,7 @@ func TestSeveralShards(t *testing.T) {
 		run  func(*testing.T, *testCluster)
 	}{{"moves", testMoves}, {"refusals", testRefusals}, {"without a front", testSessionWithoutFront},
 		{"catalog", testCatalog}, {"like", testCreateLike}, {"writing snapshot", testSnapshotWritesAndSavepoints}, {"snapshot", testSnapshot},
-		{"globals", testGlobals}, {"shared", testSharedState}} {
+		{"account limits", testAccountLimits}, {"globals", testGlobals}, {"shared", testSharedState}} {
 		t.Run(test.name, func(t *testing.T) { test.run(t, c) })
 	}
 }
@@ -52,6 +52,31 @@ func testMoves(t *testing.T, c *testCluster) {
 	conn.expectPrepared(there, "6", 5)
 	conn.expect("SELECT a FROM shop.t; DO GET_LOCK('l', 0) -> 0")
 	c.connect(t, 1, "root", "tenant_2a").expect("SELECT a FROM tenant_1a.t; SELECT IS_FREE_LOCK('l') -> 1 | 0")
+}
+
+func testAccountLimits(t *testing.T, c *testCluster) {
+	c.connect(t, 1, "root", "").expect(`
+		GRANT SELECT ON *.* TO hourly@'%' WITH MAX_CONNECTIONS_PER_HOUR 1
+		GRANT SELECT ON *.* TO single@'%' WITH MAX_USER_CONNECTIONS 1`)
+	conn := c.connect(t, 2, "hourly", "shop")
+	for range 2 {
+		conn.expect("SELECT 1 FROM tenant_1a.t LIMIT 1; SELECT 2 FROM t LIMIT 1 -> 1 | 2")
+	}
+	if _, err := c.dial(t, 2, "hourly", "shop"); format(nil, err) != "error 1226" {
+		t.Errorf("the second login within an hour: %v", err)
+	}
+
+	c.connect(t, 2, "single", "tenant_1a")
+	e := c.fronts[2].Protocol(false).Engine
+	reset, err := e.Connect(&sql.Client{ID: c.fronts[2].nextID(), User: "single", Host: "localhost", AccountUser: "single", AccountHost: "%", IsReset: true}, func() {})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer reset.Close()
+	err = reset.Run([]byte("SELECT a FROM tenant_1a.t"), results.Discard{})
+	if refusal, ok := err.(*errno.Error); !ok || refusal.Code != errno.UserLimitReached {
+		t.Errorf("a connection that was reset enters a shard in which its account has no connection left: %v", err)
+	}
 }
 
 func testRefusals(t *testing.T, c *testCluster) {

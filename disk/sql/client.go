@@ -38,6 +38,7 @@ type Client struct {
 	ReadOnly        bool   // on a replica: the session changes nothing, and so need not run on the leader
 	PasswordExpired bool   // the client must set a new password first
 	IsReset         bool   // the session replaces one that COM_RESET_CONNECTION has ended
+	Continues       bool   // in a cluster: the session continues one of another shard or another leader
 	LoggedIn        bool   // the client came through the protocol
 	follower        bool   // the session applies a cluster's log
 	internal        bool   // the session belongs to the server itself

@@ -15,10 +15,20 @@ func (s *Server) countConnection(c *Client, v *variables.Session) (*accounts.Usa
 		if login := a.Account(c.AccountUser, c.AccountHost); login != nil {
 			v.MaxUserConnections = uint64(login.UserConnectionsMax)
 			most, _ := strconv.ParseUint(s.variables.Text("max_user_connections"), 10, 32)
-			return s.usage.Connect(login, uint32(most), c.IsReset, time.Now())
+			return s.usage.Connect(login, uint32(most), c.arrival(), time.Now())
 		}
 	}
 	return nil, nil
+}
+
+func (c *Client) arrival() accounts.Arrival {
+	switch {
+	case c.Continues:
+		return accounts.ByMove
+	case c.IsReset:
+		return accounts.ByReset
+	}
+	return accounts.ByLogin
 }
 
 // uncountConnection removes the connection from its account's count.

@@ -32,9 +32,18 @@ func (a *Accounts) Account(name, host string) *Login {
 // Limits returns the account, which holds its resource limits.
 func (r *SecurityContext) Limits() *Login { return r.accounts.Account(r.name, r.host) }
 
+// An Arrival is the way in which a connection gets a session.
+type Arrival uint8
+
+const (
+	ByLogin Arrival = iota
+	ByReset         // the session replaces one on this server, so no limit refuses it
+	ByMove          // the connection comes from another server of a cluster, which has counted its login
+)
+
 // Connect counts a connection or refuses it. openMax is max_user_connections, which applies to accounts without
 // their own limit; 0 means unlimited. If no limit applies, the connection is not counted and the result is nil.
-func (u *UsageTracker) Connect(l *Login, openMax uint32, isReset bool, now time.Time) (*Usage, error) {
+func (u *UsageTracker) Connect(l *Login, openMax uint32, how Arrival, now time.Time) (*Usage, error) {
 	if openMax|l.UserConnectionsMax|l.ConnectionsMax|l.QuestionsMax|l.UpdatesMax == 0 {
 		return nil, nil
 	}
@@ -53,13 +62,16 @@ func (u *UsageTracker) Connect(l *Login, openMax uint32, isReset bool, now time.
 	defer one.mu.Unlock()
 	one.resetIfHourPassed(now)
 	switch {
-	case isReset: // the connection was admitted before
+	case how == ByReset:
 		one.openConnections++
 		return one, nil
 	case l.UserConnectionsMax == 0 && openMax > 0 && one.openConnections >= openMax:
 		return nil, errno.New(errno.TooManyUserConnections, l.User)
 	case l.UserConnectionsMax > 0 && one.openConnections >= l.UserConnectionsMax:
 		return nil, l.limitError("max_user_connections", l.UserConnectionsMax)
+	case how == ByMove:
+		one.openConnections++
+		return one, nil
 	case l.ConnectionsMax > 0 && one.connections >= l.ConnectionsMax:
 		return nil, l.limitError("max_connections_per_hour", l.ConnectionsMax)
 	}

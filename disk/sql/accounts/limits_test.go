@@ -13,7 +13,7 @@ func TestConnectionsBeforeLimit(t *testing.T) {
 		most    uint32
 		refused bool
 	}{{0, false}, {2, false}, {2, false}, {2, true}, {3, false}, {3, true}, {0, false}} {
-		if _, err := uses.Connect(root, step.most, false, now); (err != nil) != step.refused {
+		if _, err := uses.Connect(root, step.most, ByLogin, now); (err != nil) != step.refused {
 			t.Errorf("connection %d, at most %d: %v", i, step.most, err)
 		}
 	}
