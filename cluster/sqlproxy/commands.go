@@ -2,7 +2,6 @@ package sqlproxy
 
 import (
 	"bytes"
-	"regexp"
 	"slices"
 
 	"github.com/pandabeardb/panda/disk"
@@ -177,6 +176,3 @@ func (s *session) likelyCommits(w word) bool {
 	autocommits := s.state.Transaction == sql.NoTransaction && s.settings.Status&results.StatusAutocommit != 0
 	return w == commitWord || w == changeWord && autocommits
 }
-
-// wholeRollback matches a ROLLBACK without a savepoint. That statement succeeds even if the transaction was lost.
-var wholeRollback = regexp.MustCompile(`(?i)^[\s;]*rollback(\s+work)?(\s+and(\s+no)?\s+chain)?((\s+no)?\s+release)?[\s;]*$`)

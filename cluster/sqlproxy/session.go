@@ -264,7 +264,7 @@ func (s *session) reportRollback() error {
 	if !isOwn && !s.relay.sent {
 		return nil
 	}
-	if s.rolledBack = !isOwn; q.op == opRun && wholeRollback.Match(q.text) && !s.relay.sent {
+	if s.rolledBack = !isOwn; q.op == opRun && sql.IsRollback(q.text) && !s.relay.sent {
 		return nil
 	}
 	return &errno.Error{Code: errno.LockDeadlock, State: errno.State(errno.LockDeadlock),

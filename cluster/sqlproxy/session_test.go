@@ -86,6 +86,7 @@ func testIdleSession(t *testing.T, c *testCluster, conn *client) {
 
 func testLostTransaction(t *testing.T, c *testCluster, conn *client) {
 	for i, step := range []string{"SELECT v FROM t -> error 1213", "COMMIT -> error 1213", "ROLLBACK",
+		"/* job=mail */ ROLLBACK -- failed", "ROLLBACK;", "ROLLBACK TO SAVEPOINT a -> error 1213", "ROLLBACK; SELECT 1 -> error 1213",
 		"ROLLBACK WORK AND CHAIN\nINSERT INTO t (v) VALUES ('chained')\nROLLBACK AND NO CHAIN"} {
 		conn.expect("BEGIN; INSERT INTO t (v) VALUES ('lost'); SET @kept = 7")
 		c.elect(sql.HomeShard, nodes[(i+1)%len(nodes)])

@@ -18,14 +18,7 @@ var sessionFunctions = []string{"connection_id", "current_user", "database", "no
 // nothing but the catalog. Drivers and connection pools send such statements automatically, and may ignore their
 // errors.
 func IsHousekeeping(text []byte) bool {
-	if len(text) > housekeepingBytesMax {
-		return false
-	}
-	statement, rest, err := parser.Parse(text, programs.ParserOptions(0, utf8ID))
-	if err != nil || !parser.IsBlank(rest) {
-		return false
-	}
-	switch q := statement.(type) {
+	switch q := parseShort(text).(type) {
 	case *ast.Use:
 		return true
 	case *ast.Show:
@@ -42,6 +35,24 @@ func IsHousekeeping(text []byte) bool {
 			!slices.ContainsFunc(s.Items, func(i ast.SelectItem) bool { return mayReachTables(i.Expr) })
 	}
 	return false
+}
+
+// IsRollback reports whether text is a single ROLLBACK without a savepoint.
+func IsRollback(text []byte) bool {
+	q, ok := parseShort(text).(*ast.EndTransaction)
+	return ok && q.Rollback && q.To == ""
+}
+
+// parseShort returns nil unless text is a single, short statement.
+func parseShort(text []byte) ast.Statement {
+	if len(text) > housekeepingBytesMax {
+		return nil
+	}
+	statement, rest, err := parser.Parse(text, programs.ParserOptions(0, utf8ID))
+	if err != nil || !parser.IsBlank(rest) {
+		return nil
+	}
+	return statement
 }
 
 func mayReachTables(e ast.Expr) bool {
