@@ -389,9 +389,7 @@ func (s *Session) restorePrepared(in *varbin.Reader) (p *Prepared, err error) {
 	if err := in.Err(); err != nil {
 		return nil, err
 	}
-	options := programs.ParserOptions(p.dialect.mode, p.dialect.charset)
-	options.Personality, options.FoldNames = s.evalSession.Personality, s.evalSession.FoldNames
-	if p.tree, _, err = parser.Parse(p.text, options); err != nil {
+	if p.tree, err = p.dialect.parse(s, p.text); err != nil {
 		return nil, err
 	}
 	p.parameters = parser.CountParameters(p.tree)

@@ -22,16 +22,17 @@ import (
 
 // A Prepared is a prepared statement: it is parsed once and executed with new parameters each time.
 type Prepared struct {
-	session    *Session
-	tree       ast.Statement
-	text       []byte
-	schema     string // the statement runs in this database, which was current when it was prepared
-	dialect    dialect
-	parameters int
-	types      []byte // see eval.Session.ParameterTypes
-	expected   []eval.Expectation
-	columns    []Column
-	executing  bool
+	session     *Session
+	tree        ast.Statement
+	text        []byte
+	schema      string // the statement runs in this database, which was current when it was prepared
+	dialect     dialect
+	alsoValidIn uint16 // another client character set in which the statement's strings have the same bytes; 0: none
+	parameters  int
+	types       []byte // see eval.Session.ParameterTypes
+	expected    []eval.Expectation
+	columns     []Column
+	executing   bool
 }
 
 // Prepare parses a statement for later execution.
@@ -157,6 +158,10 @@ func (p *Prepared) Execute(parameters []values.Value, out Output) error {
 	if slices.ContainsFunc(parameters, isNaN) && !p.insertsValues() && p.session.evalSession.Personality.RefusesNonFiniteNumbers() {
 		p.session.resetStatement(nil)
 		return p.session.recordError(errno.New(errno.DataOutOfRange, "DOUBLE", "?"))
+	}
+	if err := p.followClientCharset(); err != nil {
+		p.session.resetStatement(nil)
+		return p.session.recordError(err)
 	}
 	if p.session.variables.Profiling {
 		p.session.profiles.MarkReceived()
@@ -308,6 +313,9 @@ func (s *Session) executeNamed(q *ast.Execute, out Output) error {
 	s.counters.Add(variables.ComStmtExecute, 1)
 	if p.executing {
 		return errno.New(errno.PsNoRecursion)
+	}
+	if err := p.followClientCharset(); err != nil {
+		return err
 	}
 	p.executing = true
 	defer func() { p.executing = false }()

@@ -7,6 +7,7 @@ import (
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/collation"
 	"github.com/pandabeardb/panda/disk/sql"
+	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/sqltest"
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
@@ -144,4 +145,31 @@ func TestYearMergedWithTinyint(t *testing.T) {
 	g.run("SELECT y FROM t UNION SELECT ~0", "\n2020\n18446744073709551615\n")
 	g.run("CREATE TABLE c SELECT IFNULL(y, n), IFNULL(y, u) FROM t", "")
 	g.run("SELECT * FROM c", "\n2020|2020\n")
+}
+
+// TestPreparedAcrossSetNames checks that a string keeps its characters, or that the statement is refused.
+func TestPreparedAcrossSetNames(t *testing.T) {
+	s, err := sqltest.Connect()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for text, inLatin1 := range map[string]string{"'é'": "C3A9", "_utf8'語'": "E8AA9E", "'語'": "", "CONCAT('é', _utf8'é')": ""} {
+		sqltest.Run(s, "SET NAMES utf8")
+		p, err := s.Prepare([]byte("SELECT HEX(CONVERT(" + text + " USING utf8))"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		before, between, after := &answer{}, &answer{}, &answer{}
+		if err := p.Execute(nil, before); err != nil {
+			t.Fatal(err)
+		}
+		sqltest.Run(s, "SET NAMES latin1")
+		if err := p.Execute(nil, between); strings.Join(between.rows, "") != inLatin1 || (err != nil && err.Error() == errno.Text(errno.NeedReprepare)) != (inLatin1 == "") {
+			t.Errorf("%s in latin1: %q, %v", text, between.rows, err)
+		}
+		sqltest.Run(s, "SET NAMES utf8")
+		if err := p.Execute(nil, after); err != nil || after.rows[0] != before.rows[0] {
+			t.Errorf("%s in utf8 again: %q, %v", text, after.rows, err)
+		}
+	}
 }
