@@ -133,6 +133,11 @@ func IOErrno(err error) int {
 	return 0
 }
 
+// IsOutOfDescriptors reports whether a call has failed because the process or the system has too many open files.
+func IsOutOfDescriptors(err error) bool {
+	return errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENFILE)
+}
+
 // A FullError names a table that has no space for another row. It matches ErrFull.
 type FullError struct {
 	Table string

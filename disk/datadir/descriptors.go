@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"syscall"
 
+	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/dio"
 )
 
@@ -68,7 +69,7 @@ func (d *descriptorCache) Open(name string, mode dio.Mode) (dio.File, error) {
 		f.group = &d.others
 	default:
 		file, err := d.FS.Open(name, mode)
-		if isOutOfDescriptors(err) && d.evictAny() {
+		if disk.IsOutOfDescriptors(err) && d.evictAny() {
 			return d.Open(name, mode)
 		}
 		return file, err
@@ -85,7 +86,7 @@ func (d *descriptorCache) Open(name string, mode dio.Mode) (dio.File, error) {
 
 func (d *descriptorCache) List(name string) ([]fs.FileInfo, error) {
 	for {
-		if files, err := d.FS.List(name); !isOutOfDescriptors(err) || !d.evictAny() {
+		if files, err := d.FS.List(name); !disk.IsOutOfDescriptors(err) || !d.evictAny() {
 			return files, err
 		}
 	}
@@ -93,14 +94,10 @@ func (d *descriptorCache) List(name string) ([]fs.FileInfo, error) {
 
 func (d *descriptorCache) SyncFolder(name string) error {
 	for {
-		if err := d.FS.SyncFolder(name); !isOutOfDescriptors(err) || !d.evictAny() {
+		if err := d.FS.SyncFolder(name); !disk.IsOutOfDescriptors(err) || !d.evictAny() {
 			return err
 		}
 	}
-}
-
-func isOutOfDescriptors(err error) bool {
-	return errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENFILE)
 }
 
 func (d *descriptorCache) Rename(source, target string) error {
@@ -140,7 +137,7 @@ func (d *descriptorCache) pin(name string) error {
 		f.pinned.Store(true)
 		if file, err := f.acquire(); file != nil {
 			f.mu.RUnlock()
-		} else if isOutOfDescriptors(err) {
+		} else if disk.IsOutOfDescriptors(err) {
 			return err
 		}
 	}
@@ -215,7 +212,7 @@ func (f *tableFile) reopen() error {
 	d := f.folder
 	d.trim(f.group, 1)
 	for {
-		if err := f.tryOpen(); !isOutOfDescriptors(err) || !d.evictAny() {
+		if err := f.tryOpen(); !disk.IsOutOfDescriptors(err) || !d.evictAny() {
 			return err
 		}
 	}

@@ -125,7 +125,7 @@ func (p *probe) auditTriggers(schema Name, warn func(string)) {
 
 // triggerNameFile returns the path of a trigger's .TRN file, or "" if the trigger's name cannot be determined.
 func triggerNameFile(n Name, t frm.Trigger) string {
-	name := triggerName(t.Create)
+	name := TriggerName(t.Create)
 	if name == "" {
 		return ""
 	}
@@ -227,8 +227,8 @@ const (
 
 var triggerNamePattern = regexp.MustCompile(`(?s)\b(?i:TRIGGER)\b` + blankPattern + `(?:` + namePattern + `\s*\.\s*)?` + namePattern)
 
-// triggerName reads a trigger's name out of the statement that made it.
-func triggerName(create string) string {
+// TriggerName reads a trigger's name out of the statement that made it.
+func TriggerName(create string) string {
 	m := triggerNamePattern.FindStringSubmatch(create)
 	if m == nil {
 		return ""

@@ -493,8 +493,13 @@ func (l *sessionLog) runLogged(d *loggedDDL, out Output, run func(Output) error)
 			s.server.master.shared.Log.ReportLostEvents(fmt.Errorf("a failed TRUNCATE may have removed rows: %w", err))
 			return err
 		}
-		if d.Failure = err; err != nil && s.server.countChanged(d.intent.Objects) == 0 {
-			return err
+		var unread error // set if it is unknown whether the failed statement has changed anything
+		if d.Failure = err; err != nil {
+			if changed, unknown, cause := s.server.compareObjects(d.intent.Objects); changed+unknown == 0 {
+				return err
+			} else if changed == 0 {
+				unread = cause
+			}
 		}
 		if err != nil && s.replica != nil && !s.replica.failsEverywhere(d, err) {
 			return err
@@ -503,6 +508,10 @@ func (l *sessionLog) runLogged(d *loggedDDL, out Output, run func(Output) error)
 			if d.Text = d.compose(); d.Text == nil {
 				return err
 			}
+		}
+		if unread != nil && s.replica == nil { // a slave would run the whole statement before it compares the errors
+			s.server.master.shared.Log.ReportLostEvents(fmt.Errorf("a statement has failed, and its effect is unknown: %w", unread))
+			return err
 		}
 		return cmp.Or(err, l.WriteDefinition(&d.Definition, len(d.intent.Objects) > 0))
 	})
@@ -543,7 +552,11 @@ func (l *sessionLog) announce(o binlog.ObjectState) error {
 	if slices.ContainsFunc(d.intent.Objects, func(known binlog.ObjectState) bool { return known.Schema == o.Schema && known.Name == o.Name }) {
 		return nil
 	}
-	o.Digest, o.TableID = l.session.server.digest(&o), l.session.server.tableID(&o)
+	digest, err := l.session.server.examine(&o)
+	if disk.IsOutOfDescriptors(err) { // the object would look changed as soon as it can be read again
+		return err
+	}
+	o.Digest, o.TableID = digest, l.session.server.tableID(&o)
 	if d.intent.Objects, d.unsaved = append(d.intent.Objects, o), true; d.late {
 		return nil
 	}

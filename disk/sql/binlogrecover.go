@@ -1,11 +1,13 @@
 package sql
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"slices"
 	"syscall"
 
@@ -42,16 +44,20 @@ const (
 
 // digest returns a hash of an object's definition, or "" if it does not exist.
 func (s *Server) digest(o *binlog.ObjectState) string {
+	digest, _ := s.examine(o)
+	return digest
+}
+
+// examine is like digest, and also returns an error if a file could not be read. The digest then differs from that of the
+// readable object, even if nothing has changed.
+func (s *Server) examine(o *binlog.ObjectState) (digest string, err error) {
 	h := sha256.New()
 	exists := true
 	switch o.Kind {
 	case objectTable:
-		exists = s.describeTable(h, o.Schema, o.Name)
+		exists, err = s.describeTable(h, o.Schema, o.Name)
 	case objectSchema:
-		exists, _ = s.hasSchema(o.Schema)
-		id, _ := s.schemaCollation(o.Schema, 0)
-		names, _ := s.tables.Names(o.Schema)
-		fmt.Fprint(h, id, names)
+		exists, err = s.describeSchema(h, o.Schema)
 	case objectAccounts:
 		s.describeAccounts(h)
 	case objectEvent:
@@ -66,19 +72,38 @@ func (s *Server) digest(o *binlog.ObjectState) string {
 		}
 	}
 	if !exists {
-		return ""
+		return "", err
 	}
-	return hex.EncodeToString(h.Sum(nil)[:16])
+	return hex.EncodeToString(h.Sum(nil)[:16]), err
 }
 
-func (s *Server) describeTable(w io.Writer, schema, name string) (exists bool) {
+// accessFailure returns err if it says nothing about a file's content, and nil if the file is missing or damaged.
+func accessFailure(err error) error {
+	if errors.Is(err, fs.ErrPermission) {
+		return err
+	}
+	return datadir.ReadFailure(err)
+}
+
+func (s *Server) describeSchema(w io.Writer, schema string) (exists bool, err error) {
+	exists, err = s.hasSchema(schema)
+	id, noCollation := s.schemaCollation(schema, 0)
+	if noCollation != nil { // a MySQL error does not wrap its cause
+		_, noCollation = s.tables.Dir.SchemaCollation(datadir.Name{Schema: schema, Path: collation.FileName(schema) + "/db"})
+	}
+	names, noNames := s.tables.Names(schema)
+	fmt.Fprint(w, id, names)
+	return exists, cmp.Or(accessFailure(err), accessFailure(noCollation), accessFailure(noNames))
+}
+
+func (s *Server) describeTable(w io.Writer, schema, name string) (exists bool, err error) {
 	source, err := s.tables.Open(schema, name)
 	switch {
 	case err != nil:
-		return !errno.IsNoSuchTable(err)
+		return !errno.IsNoSuchTable(err), accessFailure(err)
 	case source.View != nil:
 		w.Write(frm.AppendCreateView(nil, source.View.Definition, schema, name))
-		return true
+		return true, nil
 	}
 	var keys disk.Details
 	if d, ok := source.Rows.(disk.Describer); ok && isInnoDB(source.Table) {
@@ -87,11 +112,11 @@ func (s *Server) describeTable(w io.Writer, schema, name string) (exists bool) {
 		}
 	}
 	w.Write(frm.AppendCreate(nil, source.Table, &keys))
-	triggers, _ := s.tables.Dir.Triggers(datadir.Name{Schema: schema, Table: name, Path: source.Table.Path})
+	triggers, err := s.tables.Dir.Triggers(datadir.Name{Schema: schema, Table: name, Path: source.Table.Path})
 	for _, t := range triggers {
 		io.WriteString(w, t.Create)
 	}
-	return true
+	return true, accessFailure(err)
 }
 
 // inLastingOrder sorts foreign keys as InnoDB's dictionary does. The engine lists them in the order of their creation, but
@@ -118,13 +143,26 @@ func (s *Server) describeAccounts(w io.Writer) {
 	})
 }
 
-func (s *Server) countChanged(objects []binlog.ObjectState) (n int) {
+// countChanged returns the number of objects that have changed, or may have.
+func (s *Server) countChanged(objects []binlog.ObjectState) int {
+	changed, unknown, _ := s.compareObjects(objects)
+	return changed + unknown
+}
+
+// compareObjects counts the objects that have changed, and those that look changed but cannot be read. It also returns the
+// first error from reading any object.
+func (s *Server) compareObjects(objects []binlog.ObjectState) (changed, unknown int, unread error) {
 	for i := range objects {
-		if s.digest(&objects[i]) != objects[i].Digest || s.tableID(&objects[i]) != objects[i].TableID {
-			n++
+		digest, err := s.examine(&objects[i])
+		switch unread = cmp.Or(unread, err); {
+		case digest == objects[i].Digest && s.tableID(&objects[i]) == objects[i].TableID:
+		case err != nil:
+			unknown++
+		default:
+			changed++
 		}
 	}
-	return n
+	return changed, unknown, unread
 }
 
 // addWitness gives an intent a witness if its remedy deletes data.
@@ -150,7 +188,7 @@ func (s *Server) resolveIntents(log *binlog.Log, warn func(string)) error {
 // resolveIntent makes the binary log and the data directory agree about a statement that a crash interrupted.
 func (s *Server) resolveIntent(in *binlog.Intent, warn func(string)) error {
 	log, first := s.master.shared.Log, in.Objects[0]
-	changed := s.countChanged(in.Objects)
+	changed, unknown, unread := s.compareObjects(in.Objects)
 	var isCommitted, isKnown bool
 	var err error
 	isIntact := true
@@ -159,6 +197,10 @@ func (s *Server) resolveIntent(in *binlog.Intent, warn func(string)) error {
 	} else if dir != nil && in.Witness != "" {
 		isIntact, err = dir.IsWitnessIntact(in.Witness)
 	}
+	giveUp := func(cause error) error {
+		log.ReportLostEvents(fmt.Errorf("a crash interrupted a statement on %s.%s, and recovery cannot complete it: %w", first.Schema, first.Name, cause))
+		return nil
+	}
 	switch {
 	case err != nil:
 		return err
@@ -166,26 +208,39 @@ func (s *Server) resolveIntent(in *binlog.Intent, warn func(string)) error {
 		if !isCommitted {
 			return nil
 		}
-	case !isIntact && (changed > 0 || in.Remedy == remedyRepeat):
+	case !isIntact && (changed+unknown > 0 || in.Remedy == remedyRepeat):
 		log.ReportLostEvents(fmt.Errorf("a crash interrupted a statement on %s.%s, and the data directory was then used without this log", first.Schema, first.Name))
 		return nil
+	case unread != nil && s.replica == nil: // the next start finds the intent again
+		return fmt.Errorf("a crash interrupted a statement on %s.%s, and recovery cannot tell whether it took effect: %w", first.Schema, first.Name, unread)
+	case unread != nil && in.Remedy != remedyDrop: // the shard has no other replica, so it must go on
+		return giveUp(unread)
 	case in.Remedy == remedyRepeat:
-		if s.repeatStatement(in) != nil { // the original statement must have failed too
+		if err := s.repeatStatement(in); isStorageFailure(err) {
+			return giveUp(err)
+		} else if err != nil { // the original statement was refused too
 			return nil
 		}
-	case changed == 0 && (in.Remedy != remedyNone || s.replica != nil): // only a replica's table IDs show a swap of tables with equal definitions
+	case changed+unknown == 0 && (in.Remedy != remedyNone || s.replica != nil): // only a replica's table IDs show a swap of tables with equal definitions
 		return nil
 	case in.Remedy == remedyDrop:
 		warn(fmt.Sprintf("a crash interrupted CREATE TABLE … SELECT; its table %s.%s is dropped", first.Schema, first.Name))
 		return s.RunInternal("SET foreign_key_checks = 0; DROP TABLE IF EXISTS " + frm.QuoteIdentifier(first.Schema) + "." + frm.QuoteIdentifier(first.Name))
 	case in.Remedy == remedyFinish:
-		s.repeatStatement(in) // errors only report objects that are already dropped
+		if err := s.repeatStatement(in); isStorageFailure(err) { // other errors only report objects that are already dropped
+			return giveUp(err)
+		}
 	case in.Remedy == remedyNone || changed < len(in.Objects):
 		log.ReportLostEvents(errors.New("a crash interrupted a statement that changes several tables, among them " + first.Schema + "." + first.Name))
 		return nil
 	}
 	warn(fmt.Sprintf("a crash interrupted a statement on %s %s.%s after the statement took effect; the statement is added to the binary log", first.Kind, first.Schema, first.Name))
 	return log.Write(&binlog.Group{Head: in.Events, GTID: in.GTID, WithEngine: true, Durable: true})
+}
+
+// isStorageFailure reports whether a statement has failed because of its files, and not because the server refuses it.
+func isStorageFailure(err error) bool {
+	return err != nil && (isTemporaryFailure(err) || errno.IsTableFileError(err) || toMySQLError(err).Code == errno.UnknownError)
 }
 
 // repeatStatement runs the statement of an intent without logging it.

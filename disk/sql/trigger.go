@@ -239,6 +239,9 @@ func (s *Session) findTrigger(schema, name string) (*trigger, *planner.Source, e
 	}
 	for _, table := range names {
 		source, err := s.server.tables.Open(schema, table)
+		if err != nil && !errno.IsNoSuchTable(err) && s.server.mayHaveTrigger(schema, table, name) {
+			return nil, nil, err
+		}
 		if err != nil || source.View != nil {
 			continue
 		}
@@ -253,6 +256,12 @@ func (s *Session) findTrigger(schema, name string) (*trigger, *planner.Source, e
 		}
 	}
 	return nil, nil, nil
+}
+
+// mayHaveTrigger searches the triggers of a table that cannot be opened.
+func (s *Server) mayHaveTrigger(schema, table, name string) bool {
+	stored, err := s.tables.Dir.Triggers(datadir.Name{Schema: schema, Table: table, Path: datadir.PathOf(schema, table)})
+	return datadir.ReadFailure(err) != nil || slices.ContainsFunc(stored, func(t frm.Trigger) bool { return sameName(datadir.TriggerName(t.Create), name) })
 }
 
 func (s schemaChange) dropTrigger(q *ast.DropTrigger) error {
