@@ -38,7 +38,7 @@ func (p *redisPart) findFiles() error {
 	}
 	dump, s := c.Redis.Settings.Text("dbfilename"), &p.source
 	if !c.Persist.On() {
-		if isThere(dump) {
+		if mayBeThere(dump) {
 			s.path = dump
 		}
 		return nil
@@ -71,9 +71,9 @@ func (p *redisPart) findFiles() error {
 		p.log.Warn("[redis] the dump file does not belong to the log: setting the log aside and loading the dump", "dump", dump, "log", aside)
 		s.path = dump
 		return s.setAside(folder, aside)
-	case isThere(old):
+	case mayBeThere(old):
 		s.path = old
-	case isThere(dump):
+	case mayBeThere(dump):
 		s.path = dump
 	default:
 		return nil
@@ -137,6 +137,13 @@ func manifestName(c *config.Config) string {
 func isThere(name string) bool {
 	_, err := os.Stat(name)
 	return err == nil
+}
+
+// mayBeThere is also true for a file that cannot be examined, so that loading it reports the error. Otherwise the node would
+// start empty, and its next save would replace the file.
+func mayBeThere(name string) bool {
+	_, err := os.Stat(name)
+	return !errors.Is(err, os.ErrNotExist)
 }
 
 // unused returns the given name, with a numeric suffix if a file of that name exists.

@@ -112,3 +112,19 @@ func TestSecondRedisLeavesTheFirstOnesLog(t *testing.T) {
 		})
 	}
 }
+
+func TestRedisFileThatCannotBeExaminedStopsTheStart(t *testing.T) {
+	for _, c := range [][2]string{{"dump.rdb", "no"}, {"dump.rdb", "yes"}, {"appendonly.aof", "yes"}} {
+		dir := enterRedisDir(t)
+		if err := os.Symlink(c[0], c[0]); err != nil { // a loop fails for root too
+			t.Fatal(err)
+		}
+		n, err := redisNode(t, dir, "--appendonly", c[1], "--save", "")
+		if err == nil {
+			end(t, n)
+		}
+		if !errors.Is(err, ErrDump) {
+			t.Errorf("%v: %v", c, err)
+		}
+	}
+}

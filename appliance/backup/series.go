@@ -184,6 +184,12 @@ func removeUnfinished(dir string) error {
 	return os.RemoveAll(dir + unfinishedSuffix)
 }
 
+// isGone reports whether a file is known not to exist. If the file cannot be examined, neither isGone nor exists is true.
+func isGone(name string) bool {
+	_, err := os.Lstat(name)
+	return errors.Is(err, fs.ErrNotExist)
+}
+
 func exists(name string) bool {
 	_, err := os.Lstat(name)
 	return err == nil
@@ -318,14 +324,14 @@ func listSeries(archive, part string) (l listing, err error) {
 		}
 		dir, isMark := strings.CutSuffix(filepath.Join(archive, part, e.Name()), unfinishedSuffix)
 		if isMark {
-			if !exists(filepath.Join(dir, journalName)) {
+			if isGone(filepath.Join(dir, journalName)) {
 				l.unfinished = append(l.unfinished, dir)
 			}
 			continue
 		}
 		marked := exists(dir + unfinishedSuffix)
 		switch s, err := openSeries(dir); {
-		case errors.Is(err, fs.ErrNotExist) && (marked || exists(dir+unfinishedSuffix) || !exists(dir)):
+		case errors.Is(err, fs.ErrNotExist) && (marked || exists(dir+unfinishedSuffix) || isGone(dir)):
 		case err != nil:
 			l.damage = errors.Join(l.damage, err)
 		default:

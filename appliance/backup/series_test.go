@@ -1,8 +1,11 @@
 package backup
 
 import (
+	"errors"
 	"fmt"
 	"math/rand/v2"
+	"os"
+	"path/filepath"
 	"slices"
 	"testing"
 	"time"
@@ -46,5 +49,17 @@ func TestTimesDuringALongCopyUseThePreviousSeries(t *testing.T) {
 		if l.choose(tablesPart, second(at))[want] == nil {
 			t.Errorf("second %d is taken from the wrong series", at)
 		}
+	}
+}
+
+// The archiver removes unfinished series.
+func TestSeriesThatCannotBeExaminedIsNotUnfinished(t *testing.T) {
+	archive := t.TempDir()
+	dir := filepath.Join(archive, keysPart, time.Unix(0, 0).UTC().Format(seriesNameLayout))
+	if err := errors.Join(os.Mkdir(filepath.Dir(dir), dirMode), os.Symlink(dir, dir), os.WriteFile(dir+unfinishedSuffix, nil, fileMode)); err != nil {
+		t.Fatal(err)
+	}
+	if l, err := listSeries(archive, keysPart); err != nil || l.damage == nil || len(l.unfinished) > 0 {
+		t.Errorf("%+v, %v", l, err)
 	}
 }

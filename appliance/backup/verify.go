@@ -49,7 +49,7 @@ func (a *Archive) Verify(ctx context.Context, p *Progress) (f Findings, err erro
 			if failed == nil && err == nil && part == tablesPart {
 				doubts[s], failed = s.findInexact(ctx, p)
 			}
-			if exists(filepath.Join(s.dir, journalName)) { // if the series is gone, retention has just removed it
+			if !isGone(filepath.Join(s.dir, journalName)) { // if the series is gone, retention has just removed it
 				err = errors.Join(err, failed)
 			}
 		}
@@ -83,7 +83,7 @@ func (l *listing) findLoss(part string) (err error) {
 		if r.Through.IsZero() || r.compare(first) < 0 || r.compare(last) == 0 || l.ofEra(r.Era).choose(part, r.Through) != nil {
 			continue
 		}
-		if !slices.ContainsFunc(l.all, func(s *series) bool { return !exists(filepath.Join(s.dir, journalName)) }) { // no series has expired during the check
+		if !slices.ContainsFunc(l.all, func(s *series) bool { return isGone(filepath.Join(s.dir, journalName)) }) { // no series has expired during the check
 			last, err = r, errors.Join(err, fmt.Errorf("the archive can no longer restore the %s to the time %s: a directory older than %s was removed, or its %s was cut short",
 				part, formatTime(r.Through), s.dir, journalName))
 		}

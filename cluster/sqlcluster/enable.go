@@ -54,7 +54,10 @@ func (n *Node) checkOffer(ctx context.Context) (former *topology.MySQL, err erro
 			return errors.Join(checkTables(dir), dir.CheckNonePrepared(), n.checkRoom())
 		})
 	}
-	folders := (&disk{path: n.config.ReplicaDir}).folders()
+	folders, err := (&disk{path: n.config.ReplicaDir}).folders()
+	if err != nil {
+		return nil, err
+	}
 	if c.Known != nil && slices.ContainsFunc(c.Known.Shards, func(s topology.Shard) bool { return folders[s.Group]+folders[s.Former] != "" }) {
 		return c.Known, nil
 	}
@@ -182,7 +185,11 @@ func (n *Node) offerTables(ctx context.Context, s *topology.State, o *Order) (no
 		return "", err
 	}
 	m := n.member.Load()
-	change := &topology.MySQLChange{Enable: &topology.Enabling{Enlisting: n.enlisting(m.Self(), d), Replicas: replicasDefault, Trusted: o.Trust, Former: former}}
+	e, err := n.enlisting(m.Self(), d)
+	if err != nil {
+		return "", err
+	}
+	change := &topology.MySQLChange{Enable: &topology.Enabling{Enlisting: e, Replicas: replicasDefault, Trusted: o.Trust, Former: former}}
 	if former == nil {
 		if change.Enable.Version, err = n.ownVersion(); err != nil {
 			return "", err
@@ -252,7 +259,10 @@ func (n *Node) enlist(ctx context.Context, s *topology.State, o *Order) (note st
 		return "", err
 	}
 	m := n.member.Load()
-	e := n.enlisting(m.Self(), d)
+	e, err := n.enlisting(m.Self(), d)
+	if err != nil {
+		return "", err
+	}
 	return note, m.ChangeMySQL(ctx, &topology.MySQLChange{Enlist: &e})
 }
 

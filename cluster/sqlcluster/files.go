@@ -129,21 +129,24 @@ func (d *disk) folder(shard int, group uint64) string {
 }
 
 // folders returns the paths of all replicas, by group.
-func (d *disk) folders() map[uint64]string {
+func (d *disk) folders() (map[uint64]string, error) {
 	found := map[uint64]string{}
-	entries, _ := os.ReadDir(d.path) // a folder that cannot be listed cannot be opened either
+	entries, err := os.ReadDir(d.path)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
+	}
 	for _, e := range entries {
 		if _, group, ok := parseFolder(e.Name()); ok {
 			found[group] = filepath.Join(d.path, e.Name())
 		}
 	}
-	return found
+	return found, nil
 }
 
 // setAside returns the paths of the directories that were set aside, both those inside replicas' folders and those kept
 // from replicas that have left.
 func (d *disk) setAside() (paths []string) {
-	entries, _ := os.ReadDir(d.path) // as in folders
+	entries, _ := os.ReadDir(d.path) // the result is only shown in the status
 	for _, e := range entries {
 		if _, _, ok := parseFolder(strings.TrimSuffix(e.Name(), keptSuffix)); ok {
 			paths = append(paths, sqlshard.Replaced(filepath.Join(d.path, e.Name()))...)

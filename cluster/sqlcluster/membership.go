@@ -159,18 +159,19 @@ func (t *membership) ledShards() string {
 	return encodeShards(led)
 }
 
-// isEmpty reports whether the disk has no replica of any of the cluster's groups.
+// isEmpty reports whether the disk is known to have no replica of any of the cluster's groups.
 func (t *membership) isEmpty() bool {
-	folders := t.disk.folders()
-	return !slices.ContainsFunc(t.view.Load().state.MySQL.Shards, func(s topology.Shard) bool { return folders[s.Group] != "" })
+	folders, err := t.disk.folders()
+	return err == nil && !slices.ContainsFunc(t.view.Load().state.MySQL.Shards, func(s topology.Shard) bool { return folders[s.Group] != "" })
 }
 
 // enlisting returns the description of this node that is sent to the voters.
-func (n *Node) enlisting(self route.NodeID, d *disk) topology.Enlisting {
+func (n *Node) enlisting(self route.NodeID, d *disk) (topology.Enlisting, error) {
+	folders, err := d.folders()
 	return topology.Enlisting{
 		Node:      topology.MySQLNode{ID: self, Disk: d.ID, Leaders: n.config.Leaders},
-		FoldNames: n.server.Options().FoldNames, Groups: slices.Sorted(maps.Keys(d.folders())), Versions: n.servedVersions(),
-	}
+		FoldNames: n.server.Options().FoldNames, Groups: slices.Sorted(maps.Keys(folders)), Versions: n.servedVersions(),
+	}, err
 }
 
 // runReports sends topology updates to the voters, about this node and the shards that it leads.
@@ -190,7 +191,10 @@ func (t *membership) runReports() {
 func (t *membership) report() error {
 	m := t.view.Load().state.MySQL
 	if known := m.Node(t.self); known == nil || known.Disk != t.disk.ID || known.Leaders != t.node.config.Leaders {
-		e := t.node.enlisting(t.self, t.disk)
+		e, err := t.node.enlisting(t.self, t.disk)
+		if err != nil {
+			return err
+		}
 		if err := t.member.ChangeMySQL(t.ctx, &topology.MySQLChange{Enlist: &e}); err != nil {
 			return err
 		}

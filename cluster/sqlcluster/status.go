@@ -140,7 +140,8 @@ func (n *Node) Report() *NodeReport {
 		if r.Replicas, r.TimeZone = t.localStatus(), t.timeZone(); t.stalled.Load() { // listing the folders would hang too
 			return r
 		}
-		for group, folder := range t.disk.folders() {
+		folders, _ := t.disk.folders() // the replicas report a disk that fails
+		for group, folder := range folders {
 			if !slices.ContainsFunc(t.view.Load().state.MySQL.Shards, func(s topology.Shard) bool { return s.Group == group }) {
 				r.Unused = append(r.Unused, UnusedReplica{group, folder})
 			}

@@ -3,6 +3,7 @@ package csv
 import (
 	"errors"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/pandabeardb/panda/disk"
@@ -114,5 +115,20 @@ func TestDeferredVerification(t *testing.T) {
 	r, _ = begin(t, folder)
 	if _, err := r.Scan(&disk.Scan{Index: -1}); err == nil {
 		t.Error("a scan accepts the file")
+	}
+}
+
+// A table without checksums would get new ones, for rows that nobody has verified.
+func TestUnreadableChecksumsAreNotMissing(t *testing.T) {
+	folder := diotest.New()
+	write(t, folder, "t.CSM", "unread")
+	folder.Before(func(e diotest.Event) error {
+		if e.Call == "read" {
+			return syscall.EIO
+		}
+		return nil
+	})
+	if _, err := loadMeta(folder, "t"); !errors.Is(err, syscall.EIO) {
+		t.Error(err)
 	}
 }

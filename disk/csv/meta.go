@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"hash/crc32"
+	"io"
 	"io/fs"
 
 	"github.com/pandabeardb/panda/disk/dio"
@@ -43,13 +44,17 @@ func loadMeta(folder dio.FS, path string) (meta, error) {
 		return meta{}, err
 	}
 	defer f.Close()
-	return parseMeta(f), nil
+	data := make([]byte, metaBytes+binary.Size(checksums{}))
+	n, err := f.ReadAt(data, 0)
+	if err != nil && !errors.Is(err, io.EOF) {
+		return meta{}, err
+	}
+	return parseMeta(data, n), nil
 }
 
-func parseMeta(f dio.File) (m meta) {
+// parseMeta parses a buffer of the file's full size, of which n bytes were read.
+func parseMeta(data []byte, n int) (m meta) {
 	var sums checksums
-	data := make([]byte, metaBytes+binary.Size(sums))
-	n, _ := f.ReadAt(data, 0)
 	if n < metaBytes || data[0] != metaMark || data[1] != metaVersion {
 		return m
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"syscall"
 	"testing"
 
 	"github.com/pandabeardb/panda/disk"
@@ -285,6 +286,22 @@ func TestUnusableDirectoriesAreRefused(t *testing.T) {
 			t.Errorf("%s, disowned: got %v", name, err)
 		}
 	}
+}
+
+func TestUnreadableStateIsNotDisowned(t *testing.T) {
+	folder := newDirectory(t)
+	folder.Before(func(e diotest.Event) error {
+		if e.Call == "open" {
+			return syscall.EMFILE
+		}
+		return nil
+	})
+	if _, err := Disown(folder); !errors.Is(err, syscall.EMFILE) {
+		t.Error(err)
+	}
+	folder.Before(nil)
+	_, err := ReadState(folder)
+	check(t, err)
 }
 
 func TestEntryAtAnotherOffsetIsRefused(t *testing.T) {

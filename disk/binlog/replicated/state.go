@@ -127,7 +127,10 @@ func (s State) Write(folder dio.FS) error {
 // Disown prepares a closed directory for Adopt, and removes the given shared files. If the directory was a replica,
 // Disown returns the base name of that replica's binary log.
 func Disown(folder dio.FS, shared ...string) (base string, err error) {
-	former, _ := ReadState(folder) // the State may be missing or damaged
+	former, err := ReadState(folder)
+	if _, unread := errors.AsType[*fs.PathError](err); unread && former.Version == 0 { // a missing or damaged State has no GTIDs to keep
+		return "", err
+	}
 	if p := former.GTIDs; p != nil {
 		if err := replaceFile(folder, datadir.GTIDFile, binlog.EncodeGTIDs(p.Stored.Union(p.Logged), "")); err != nil {
 			return "", err
