@@ -1,6 +1,7 @@
 package appliance
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/pandabeardb/panda/appliance/config"
 	"github.com/pandabeardb/panda/appliance/staging"
+	"github.com/pandabeardb/panda/cluster/member"
 	"github.com/pandabeardb/panda/disk/dio"
 	"github.com/pandabeardb/panda/disk/persist"
 )
@@ -93,6 +95,15 @@ func (n *Node) warnUnusedFolder() {
 	}
 	if _, err := os.Stat(filepath.Join(p.Folder, keyspaceFile)); err == nil {
 		n.log.Warn("the data folder contains a keyspace, which is not used because persist.mode is off", "folder", p.Folder)
+	}
+}
+
+// warnUnusedMembership logs a warning if a cluster's member serves its data folder without cluster.listen.
+func (n *Node) warnUnusedMembership() {
+	c := &n.config
+	if dir := cmp.Or(c.Cluster.Dir, filepath.Join(c.Persist.Folder, clusterFolder)); c.Persist.On() && c.Cluster.Listen == "" && member.HasMembership(dir) {
+		n.log.Warn("the data folder belongs to a member of a cluster, but cluster.listen is not set: this node serves only its own copies of keys, "+
+			"which may be outdated, and the cluster may discard its writes when it returns", "cluster_dir", dir)
 	}
 }
 

@@ -246,6 +246,9 @@ func (n *Node) transport() wire.Transport { return n.net.Transport(n.clients) }
 
 // Start makes the node serve.
 func (n *Node) Start() error {
+	if err := n.commitEvictions(); err != nil {
+		return err
+	}
 	if err := n.redis.loadFiles(); err != nil {
 		return err
 	}

@@ -51,6 +51,8 @@ func (n *Node) openKeyspace() error {
 		Passed:   n.passed,
 		Progress: recoveryProgress(n.log),
 		Note:     n.persistNote,
+
+		PostponeEvictions: true,
 	}
 	if p.Salvage {
 		c.Salvage = func(damage error) { n.log.Error("[persist] damage found: loading the intact parts", "error", damage) }
@@ -64,6 +66,7 @@ func (n *Node) openKeyspace() error {
 	}
 	if n.tier != nil {
 		c.FetchTier = n.fetchTier
+		c.TierEvictions = func() int64 { return n.tier.Stats().ObjectsEvicted }
 	}
 	open := func() (err error) {
 		n.keyspace, err = persist.Open(c, n.store)
@@ -95,8 +98,21 @@ func (n *Node) openKeyspace() error {
 	if r.Torn != nil {
 		n.log.Warn("[persist] the log ended in an interrupted write, which had not been acknowledged", "at", r.Torn)
 	}
-	if r.Evicted > 0 {
-		n.log.Warn("[persist] the memory limit is too small for the recovered data: items were evicted", "items", r.Evicted)
+	return nil
+}
+
+// commitEvictions removes the items that recovery has evicted from the data folder too.
+func (n *Node) commitEvictions() error {
+	if n.keyspace == nil || n.keyspace.Recovery().Evicted == 0 {
+		return nil
+	}
+	space := "the memory limit is"
+	if n.tier != nil {
+		space = "the memory limit and the flash files are"
+	}
+	n.log.Warn("[persist] "+space+" too small for the recovered data: items were evicted", "items", n.keyspace.Recovery().Evicted)
+	if err := n.keyspace.CommitEvictions(); err != nil {
+		return folderError(n.config.Persist.Folder, err)
 	}
 	return nil
 }
@@ -104,11 +120,8 @@ func (n *Node) openKeyspace() error {
 // markField is the saved state's field that has the keyspace's mark.
 const markField = "keyspace"
 
-// Marks that never match a keyspace.
-const (
-	withoutFolder = "saved without the folder"
-	withoutFlash  = "saved with different flash files"
-)
+// withoutFlash is a mark that never matches a keyspace.
+const withoutFlash = "saved with different flash files"
 
 // restoredMark returns the value for keyspace.Config.Held.
 func (n *Node) restoredMark() string {
@@ -122,7 +135,7 @@ func (n *Node) restoredMark() string {
 	if mark := fieldOf(r.State, markField); mark != "" {
 		return mark
 	}
-	return withoutFolder
+	return persist.HeldAlone
 }
 
 // savedMark returns the mark for the next process. After a refused start, it returns the mark that this process found

@@ -87,6 +87,7 @@ func (p *redisPart) open() error {
 	p.listening = make(chan struct{})
 	if !p.isConfigured() {
 		p.chooseSharing()
+		p.preserveStates()
 		return nil
 	}
 	if err := p.readSettings(); err != nil {
@@ -149,6 +150,21 @@ func (p *redisPart) open() error {
 		p.warnOfForeignDump()
 	}
 	return p.restoreFunctions()
+}
+
+// preserveStates is for a node that does not serve Redis. After a warm restart, its next snapshot would lack Redis's states.
+func (p *redisPart) preserveStates() {
+	k := p.node.keyspace
+	if k == nil || !p.node.store.Restart().Restored {
+		return
+	}
+	if functions, versions := p.keptFunctions(); len(functions) > 0 {
+		k.SetState(functionsName, functions)
+		k.SetState(libraryVersionsName, versions)
+	}
+	if p.wasPartial() {
+		k.SetState(partialName, []byte("1"))
+	}
 }
 
 // newLogSync returns the function that WAITAOF calls, or nil without a log.

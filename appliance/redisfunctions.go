@@ -37,7 +37,7 @@ const (
 
 // appendFunctionFields adds the function libraries to the state that the next process gets.
 func (p *redisPart) appendFunctionFields(state []slab.Field) []slab.Field {
-	functions, versions := p.functionFields()
+	functions, versions := p.keptFunctions()
 	if srv := p.server; srv != nil && p.loaded { // a failed start may not have restored the libraries
 		byName := map[string]int64{}
 		for _, l := range srv.LibraryVersions() {
@@ -56,8 +56,12 @@ func (p *redisPart) appendFunctionFields(state []slab.Field) []slab.Field {
 	return setField(state, slab.Field{Name: libraryVersionsField, Value: string(versions)})
 }
 
-// functionFields returns what appendFunctionFields added in the previous process.
-func (p *redisPart) functionFields() (functions, versions []byte) {
+// keptFunctions returns the libraries from the data folder, or else those that appendFunctionFields added in the
+// previous process.
+func (p *redisPart) keptFunctions() (functions, versions []byte) {
+	if k := p.node.keyspace; k != nil && len(k.State(functionsName)) > 0 {
+		return k.State(functionsName), k.State(libraryVersionsName)
+	}
 	state := p.node.store.Restart().State
 	functions, _ = base64.StdEncoding.DecodeString(fieldOf(state, functionsField)) // a damaged dump fails its checksum
 	return functions, []byte(fieldOf(state, libraryVersionsField))
@@ -65,10 +69,7 @@ func (p *redisPart) functionFields() (functions, versions []byte) {
 
 // restoreFunctions loads the libraries that the previous process persisted or handed over.
 func (p *redisPart) restoreFunctions() error {
-	kept, keptVersions := p.functionFields()
-	if k := p.node.keyspace; k != nil && len(k.State(functionsName)) > 0 {
-		kept, keptVersions = k.State(functionsName), k.State(libraryVersionsName)
-	}
+	kept, keptVersions := p.keptFunctions()
 	var versions map[string]int64
 	if json.Unmarshal(keptVersions, &versions) == nil {
 		p.keepFunctions(kept) // after a warm restart, the next snapshot would lack both states

@@ -234,6 +234,7 @@ func (n *Node) logStart() {
 	c := &n.config
 	warnMemory(n.log, c.Memcache.Settings.MaxBytes, memoryBounds())
 	n.warnUnusedFolder()
+	n.warnUnusedMembership()
 	carried, _ := config.FinalCarried() // ReadCarried or openMySQL has already reported any error
 	if names := carried.Names(); names != nil {
 		n.log.Info("changes that were made at run time override the configuration until a restart", "changes", strings.Join(names, ", "))

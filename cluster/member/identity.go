@@ -66,6 +66,12 @@ func readIdentity(dir string) (*identity, error) {
 	return i, nil
 }
 
+// HasMembership reports whether a directory holds the identity of a cluster's member.
+func HasMembership(dir string) bool {
+	i, _ := readIdentity(dir) // Open reports a damaged file
+	return i != nil
+}
+
 func (i *identity) write(dir string) error {
 	b, err := json.Marshal(i)
 	if err != nil {

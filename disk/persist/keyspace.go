@@ -53,13 +53,19 @@ type Config struct {
 	SnapshotEvery time.Duration
 
 	// Held is set if Open is given a saved store. It is what Mark returned when that store was saved. Such a store is
-	// already complete, so Open only finds the end of the log. Held is "" for an empty store.
+	// already complete, so Open only finds the end of the log. Held is "" for an empty store, and HeldAlone for one that
+	// was saved without a folder.
 	Held string
 	// HeldLacks names a state that was not saved with that store, so that Open must find it in the folder. It may be "".
 	HeldLacks string
 
 	// FetchTier reads values from the store's tier, and blocks until they arrive. It is nil if there is no tier.
 	FetchTier func([]TierFetch)
+	// TierEvictions returns the number of values that the tier has dropped for lack of space. It is nil if there is no tier.
+	TierEvictions func() int64
+	// PostponeEvictions makes Open leave the items that recovery evicts in the folder, so that a start that fails later
+	// loses nothing. The caller must call CommitEvictions before any client uses the store.
+	PostponeEvictions bool
 
 	// Passed is called on the writer goroutine when Released has advanced. It may be nil.
 	Passed func()
@@ -76,6 +82,10 @@ type Config struct {
 	// NowMS is the clock used for expiry. If it is nil, the system clock is used.
 	NowMS func() int64
 }
+
+// HeldAlone is the Config.Held of a store that was saved without a folder. Only a folder that has never been used accepts
+// such a store.
+const HeldAlone = "saved without the folder"
 
 // A Note is a message for the operator.
 type Note struct {

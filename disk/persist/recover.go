@@ -22,7 +22,7 @@ type Recovery struct {
 	LogBytes        int64
 	Group           record.Group // the last group in the log
 	Torn            error        // where an interrupted write ended the log, or nil
-	Evicted         int64        // items that no longer fit in the memory limit
+	Evicted         int64        // items that no longer fit in the memory limit or the tier
 	Took            time.Duration
 }
 
@@ -75,7 +75,9 @@ func (k *Keyspace) recover() (*effectlog.Tail, error) {
 		delete(k.states, record.Journal)
 	}
 	k.logWritten.Store(r.LogBytes)
-	r.Evicted = k.store.Stats().Evictions
+	if r.Evicted = k.store.Stats().Evictions; k.config.TierEvictions != nil {
+		r.Evicted += k.config.TierEvictions()
+	}
 	r.Took = time.Since(begun)
 	k.continueAfter(max(tail.Group, end))
 	return tail, nil
@@ -148,10 +150,12 @@ func (k *Keyspace) Mark() string {
 func (k *Keyspace) resume(base uint64) (*effectlog.Tail, error) {
 	var heldBase, group uint64
 	var end record.Group // last group of the newest snapshot; a failed start may have taken that snapshot
-	if _, err := fmt.Sscanf(k.config.Held, markText, &heldBase, &group, &k.unsaved); err != nil || heldBase != base {
+	name, header, found, err := snapshot.Newest(k.disk, ".")
+	if k.config.Held == HeldAlone && base == 0 && err == nil && !found { // the log is checked below
+		k.unsaved = true
+	} else if _, err := fmt.Sscanf(k.config.Held, markText, &heldBase, &group, &k.unsaved); err != nil || heldBase != base {
 		return nil, ErrHeld
 	}
-	name, header, found, err := snapshot.Newest(k.disk, ".")
 	if err == nil && found {
 		var ends *snapshot.Trailer
 		if ends, _, err = snapshot.ReadEnds(k.disk, name); err == nil {

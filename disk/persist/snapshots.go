@@ -37,6 +37,8 @@ type snapshots struct {
 	done    chan struct{}
 	running atomic.Bool
 
+	postponed atomic.Bool // no snapshot may be taken before CommitEvictions
+
 	doneItems, ofItems atomic.Int64  // progress of the running snapshot
 	states             atomic.Uint64 // how often SetState changed a value
 	published          atomic.Uint64 // number of the newest snapshot since Open, if there is no log
@@ -78,15 +80,29 @@ func (k *Keyspace) openSnapshots() error {
 			defer func() { k.ahead = sequencesAhead }() // later snapshots remove the older ones again
 			return k.take(noPause)
 		}
+		if k.config.PostponeEvictions && !k.unsaved {
+			s.postponed.Store(true)
+			return nil
+		}
 		return k.takeUrgent()
 	}
 	return nil
 }
 
+// CommitEvictions takes the snapshot that Config.PostponeEvictions has postponed, if any.
+func (k *Keyspace) CommitEvictions() error {
+	if !k.snapshots.postponed.Load() {
+		return nil
+	}
+	err := k.takeUrgent()
+	k.snapshots.postponed.Store(err != nil)
+	return err
+}
+
 // noPause is the pause callback of a snapshot that runs at full speed.
 func noPause(time.Duration) bool { return true }
 
-// takeUrgent takes a snapshot that cannot be postponed. If the disk is full, it deletes all snapshots but the newest
+// takeUrgent takes a snapshot that the caller needs now. If the disk is full, it deletes all snapshots but the newest
 // and retries.
 func (k *Keyspace) takeUrgent() error {
 	err := k.take(noPause)
@@ -138,7 +154,7 @@ func (k *Keyspace) runSnapshots() {
 			s.mu.Unlock()
 			answer <- k.snapshot()
 		case <-tick.C:
-			if k.snapshotDue() || k.snapshotHelps() {
+			if !s.postponed.Load() && (k.snapshotDue() || k.snapshotHelps()) {
 				if err := k.snapshot(); err != nil && !errors.Is(err, ErrClosed) {
 					k.note("a snapshot failed", err)
 				}
@@ -170,7 +186,7 @@ func (k *Keyspace) StartSnapshot() (<-chan error, error) {
 	switch {
 	case s.closed:
 		return nil, ErrClosed
-	case s.waiting != nil || s.running.Load():
+	case s.waiting != nil || s.running.Load() || s.postponed.Load():
 		return nil, ErrBusy
 	}
 	s.waiting = make(chan error, 1)
@@ -323,7 +339,7 @@ func (k *Keyspace) closeSnapshots() error {
 	close(k.snapshots.stop)
 	<-k.snapshots.done
 	k.watching.Wait()
-	if k.logs() || k.changes() == k.snapshots.changed {
+	if k.logs() || k.snapshots.postponed.Load() || k.changes() == k.snapshots.changed {
 		return nil
 	}
 	return k.takeUrgent()
