@@ -266,10 +266,16 @@ func (s *Slave) load() error {
 			s.options.Log.Warn("[mysql] the slave did not stop cleanly; it will fetch the relay log again", "file", s.applied.master.File, "position", stored.Offset)
 		}
 		return s.discardRelayLog()
+	case lines == nil && !s.options.Replicated && s.relay.hasMasterEvents():
+		return fmt.Errorf("%s is missing, so it is unknown which events of the relay log were applied; check the option relay-log-info-file", s.options.RelayInfo)
 	case lines == nil: // as after a restore without relay-log.info
 		s.applied.master.LogPosition = s.master.received
 		return s.discardRelayLog()
 	case s.options.Variables.Number("relay_log_recovery") != 0:
+		return s.discardRelayLog()
+	}
+	if file := s.relay.pathOf(s.applied.relay.File); path.Clean(file) != path.Clean(lines[0]) {
+		s.options.Log.Warn("[mysql] the relay log's folder has changed; the slave will fetch the log again", "was", lines[0], "is", file)
 		return s.discardRelayLog()
 	}
 	if err := s.relay.checkPosition(s.applied.relay); err != nil {

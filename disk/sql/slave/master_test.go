@@ -43,6 +43,7 @@ type masterLog struct {
 	hasAccounts bool
 	checksums   bool
 	damage      func(i int, event []byte) []byte
+	adjust      func(*slave.Options) // may be nil
 }
 
 func (m *masterLog) add(event []byte) {
@@ -179,13 +180,17 @@ func openNode(t *testing.T, files *diotest.FS, log *masterLog) (*node, error) {
 			return nil, err
 		}
 	}
-	n.slave = n.server.OpenSlave(slave.Options{
+	options := slave.Options{
 		Folder: folder, MasterInfo: "master.info", RelayInfo: "relay-log.info", DefaultRelayLog: "relay",
 		Dial: func(ctx context.Context, _ slave.Master) (slave.Conn, error) {
 			return &masterConn{log: log, ctx: ctx}, nil
 		},
 		Log: slog.New(slog.DiscardHandler),
-	})
+	}
+	if log.adjust != nil {
+		log.adjust(&options)
+	}
+	n.slave = n.server.OpenSlave(options)
 	n.session, err = n.server.Connect(&sql.Client{ID: n.server.NextID(), AllPrivileges: true, MultiStatements: true}, nil)
 	return n, err
 }

@@ -89,6 +89,24 @@ func (r *relayLog) checkPosition(p disk.LogPosition) error {
 	return err
 }
 
+// hasMasterEvents reports whether the files hold a readable event that was received from the master.
+func (r *relayLog) hasMasterEvents() bool {
+	reader, err := r.files.NewReader("", firstOffset)
+	if err != nil {
+		return false
+	}
+	defer reader.Close()
+	for err == nil {
+		var event []byte
+		if event, err = reader.Next(); errors.Is(err, io.EOF) {
+			err = reader.NextFile()
+		} else if h, invalid := binlog.ParseHeader(event); invalid == nil && h.Flags&binlog.FlagRelayLog == 0 {
+			return true
+		}
+	}
+	return false
+}
+
 // masterPosition returns the position in the master's log that corresponds to one in the relay log. ok is false if no
 // event begins there, or no rotate event before it names the master's file.
 func (r *relayLog) masterPosition(target disk.LogPosition, known progress) (at disk.LogPosition, ok bool) {

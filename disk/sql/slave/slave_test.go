@@ -1,7 +1,9 @@
 package slave_test
 
 import (
+	"cmp"
 	"fmt"
+	"path"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -152,6 +154,69 @@ func TestTruncatedRelayLog(t *testing.T) {
 	}
 	n.run("START SLAVE SQL_THREAD")
 	n.awaitError("Last_SQL_Errno", 1594, 19)
+}
+
+// A position in one folder's relay log means nothing in the file of the same name in another folder.
+func TestRelayLogReturnsToEarlierFolder(t *testing.T) {
+	log, files := newMasterLog(20, 1000), diotest.New()
+	folders := map[string]dio.FS{"a": diotest.New(), "b": diotest.New()}
+	runIn := func(folder string, run func(*node)) {
+		log.adjust = func(o *slave.Options) {
+			o.RelayLog = folder + "/relay"
+			o.Folder = func(dir string) (dio.FS, error) { return cmp.Or(folders[path.Clean(dir)], dio.FS(files)), nil }
+		}
+		n, err := openNode(t, files, log)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer n.close()
+		run(n)
+	}
+	applyUntil := func(n *node, event int) {
+		n.run("START SLAVE UNTIL MASTER_LOG_FILE='%s', MASTER_LOG_POS=%d", logName, log.offsets[event])
+		testenv.Await(t, "the UNTIL position", func() bool { return !n.slave.Running().SQL })
+		n.awaitReceived()
+	}
+	runIn("a", func(n *node) {
+		n.run("CHANGE MASTER TO MASTER_HOST='master'")
+		applyUntil(n, 5+5*10)
+	})
+	runIn("b", func(n *node) { applyUntil(n, 5+5*15) })
+	runIn("a", func(n *node) {
+		n.run("START SLAVE")
+		if err := n.catchUp(); err != nil {
+			t.Error(err)
+		}
+	})
+}
+
+func TestRenamedRelayInfoSkipsNothing(t *testing.T) {
+	log, files := newMasterLog(20, 1000), diotest.New()
+	n, err := openNode(t, files, log)
+	if err != nil {
+		t.Fatal(err)
+	}
+	n.run("CHANGE MASTER TO MASTER_HOST='master'; START SLAVE IO_THREAD")
+	n.awaitReceived()
+	n.close()
+
+	log.adjust = func(o *slave.Options) { o.RelayInfo = "other.info" }
+	for range 2 { // a refused start must not create the file
+		if n, err = openNode(t, files, log); err != nil {
+			t.Fatal(err)
+		}
+		if got := n.run("START SLAVE"); !strings.Contains(got, "Could not initialize master info") {
+			t.Errorf("START SLAVE without the applied position: %s", got)
+		}
+		n.close()
+	}
+
+	log.adjust = nil
+	n = newNode(t, files, log)
+	n.run("START SLAVE")
+	if err := n.catchUp(); err != nil {
+		t.Error(err)
+	}
 }
 
 func TestFullDisk(t *testing.T) {
