@@ -147,7 +147,7 @@ func (n *Node) listenBackups() {
 	}
 	if srv := n.redis.server; srv != nil {
 		keys.Databases, keys.Functions, keys.LoadFunctions = int(n.config.Redis.Settings.Int("databases")), srv.Functions, n.redis.loadEverywhere
-		keys.Users, keys.Loads = srv.UserLines, n.redis.countLoads
+		keys.Users, keys.Loads, keys.IsReadOnly = srv.UserLines, n.redis.countLoads, srv.IsReadOnlyReplica
 	}
 	s := &backup.Service{Release: n.config.Version, Log: n.log, Keys: keys}
 	if n.mysql != nil {

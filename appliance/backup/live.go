@@ -69,7 +69,7 @@ func (b *Backup) RestoreLive(ctx context.Context, dial Dialer, overwrite, inexac
 	}
 	targets := map[route.NodeID]*target{}
 	for _, id := range owners {
-		c, err := dial.call(ctx, request{Op: opRestore, Node: id, Slots: slots[id], Functions: b.Keys.Functions})
+		c, err := dial.call(ctx, request{Op: opRestore, Node: id, Slots: slots[id], Functions: b.Keys.Functions, WantsEmpty: !overwrite})
 		if err != nil {
 			return r, err
 		}
@@ -93,6 +93,9 @@ func (b *Backup) checkTarget(d *description, overwrite bool) error {
 	name := "the node"
 	if d.Node != 0 {
 		name = fmt.Sprint("node ", d.Node)
+	}
+	if d.NoRestore != "" {
+		return errors.New(d.NoRestore)
 	}
 	if !d.Empty && !overwrite {
 		return fmt.Errorf("%s has keys or functions; flush it, or pass --overwrite to replace those that are also in the backup", name)

@@ -43,6 +43,9 @@ type request struct {
 	Shard     int          `json:"shard,omitempty"`     // the shard whose tables are requested
 	Functions [][]byte     `json:"functions,omitempty"` // Redis's libraries, to restore
 
+	// WantsEmpty means that a restore fails if the slots have keys when it is that restore's turn.
+	WantsEmpty bool `json:"wants_empty,omitempty"`
+
 	// AllowStale means that the client accepts, and records, mysqld.SnapshotState.Stale.
 	AllowStale bool `json:"allow_stale,omitempty"`
 
@@ -67,6 +70,8 @@ type description struct {
 	DataDir    string         `json:"data_dir"`  // "": MySQL is not served
 	UserTables bool           `json:"user_tables"`
 	Logins     []string       `json:"logins"` // as in Keys
+
+	NoRestore string `json:"no_restore,omitempty"` // the reason why no keys may be restored into the node
 
 	// The following are set if the node serves a cluster's tables.
 	Layout     *topology.Layout `json:"layout,omitempty"`

@@ -13,11 +13,19 @@ import (
 	"github.com/pandabeardb/panda/slab/object"
 )
 
+var (
+	errKeysAppeared = errors.New("another restore or a client has stored keys since this restore began")
+	errFlushed      = errors.New("a flush, SWAPDB or a full synchronization has replaced keys during the restore")
+)
+
 // receive performs a node's part of a restore. It stores the items as a client would, so they are logged and replicated.
 func (s *Service) receive(ctx context.Context, q *request, in *frameReader, out io.Writer) error {
 	k := s.Keys
+	if q.WantsEmpty && k.hasKeys(newSlotSet(q.Slots)) {
+		return errKeysAppeared
+	}
 	evictions := k.Store.Stats().Evictions
-	r := &receiver{service: s, space: object.NewSpace(k.Store, k.Store.Handle(0), k.Objects), done: make(chan error, 1)}
+	r := &receiver{service: s, space: object.NewSpace(k.Store, k.Store.Handle(0), k.Objects), done: make(chan error, 1), written: map[uint16]generation{}}
 	for {
 		kind, payload, err := in.next()
 		if err != nil {
@@ -29,6 +37,9 @@ func (s *Service) receive(ctx context.Context, q *request, in *frameReader, out 
 		if err := r.store(ctx, payload); err != nil {
 			return err
 		}
+	}
+	if err := r.checkKept(); err != nil {
+		return err
 	}
 	done := report{Done: true}
 	if len(q.Functions) > 0 && k.LoadFunctions != nil {
@@ -62,6 +73,37 @@ type receiver struct {
 	dump    rdb.Dump
 	pending []byte // the items of the current frame that are not stored yet
 	done    chan error
+	written map[uint16]generation // by client database, as of its first item
+}
+
+// A generation changes when a client database loses its keys through a flush or a swap.
+type generation struct {
+	stored  uint16 // the store's database
+	flushes uint32 // for the databases that are flushed in place
+}
+
+func generationOf(store *slab.Store, db uint16) generation {
+	if list := store.Databases(); int(db) < len(list) {
+		db = list[db]
+	}
+	if db == 0 || db == slab.CacheDB {
+		return generation{db, store.Flushes() + store.CacheFlushes()}
+	}
+	return generation{stored: db}
+}
+
+// checkKept fails if the node has dropped the items that were stored so far, or if it must not take any.
+func (r *receiver) checkKept() error {
+	k := r.service.Keys
+	if reason := k.refusesRestore(); reason != "" {
+		return errors.New(reason)
+	}
+	for db, first := range r.written {
+		if generationOf(k.Store, db) != first {
+			return errFlushed
+		}
+	}
+	return nil
 }
 
 // store stores a frame's items. It waits out a short lapse of the lease.
@@ -84,7 +126,11 @@ func (r *receiver) storePending(ctx context.Context) error {
 				r.done <- nil
 				return
 			}
-			r.done <- eachRecord(r.pending, r.storeItem)
+			err := r.checkKept()
+			if err == nil {
+				err = eachRecord(r.pending, r.storeItem)
+			}
+			r.done <- err
 		})
 		select {
 		case <-ctx.Done():
@@ -103,11 +149,14 @@ func (r *receiver) storeItem(item *record.Record, encoded []byte) (err error) {
 	if len(item.Key) > slab.MaxKeyLen || item.DB > slab.CacheDB {
 		return errProtocol
 	}
-	db := uint16(item.DB)
-	if list := k.Store.Databases(); int(db) < len(list) {
-		db = list[db]
+	first, isKnown := r.written[uint16(item.DB)]
+	if !isKnown {
+		first = generationOf(k.Store, uint16(item.DB))
+		r.written[uint16(item.DB)] = first
+	} else if generationOf(k.Store, uint16(item.DB)) != first {
+		return errFlushed
 	}
-	h, nowMS := k.Store.Handle(0), time.Now().UnixMilli()
+	db, h, nowMS := first.stored, k.Store.Handle(0), time.Now().UnixMilli()
 	key := h.Key(db, item.Key)
 	if r.service.table() != nil {
 		if err := r.service.checkOwned([]uint16{key.Slot}, true); err != nil {

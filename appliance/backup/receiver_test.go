@@ -29,7 +29,7 @@ func TestReceiverWaitsForTheLease(t *testing.T) {
 		for _, key := range []string{"a", "b", "c"} {
 			items = record.Append(items, &record.Record{Kind: record.KindSet, Key: []byte(key)})
 		}
-		r := &receiver{service: s, done: make(chan error, 1)}
+		r := &receiver{service: s, done: make(chan error, 1), written: map[uint16]generation{}}
 		err = r.store(t.Context(), items)
 		want := int64(3)
 		if isReplaced {

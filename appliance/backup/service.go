@@ -85,6 +85,8 @@ type Keyspace struct {
 	// Loads returns how often the node has begun to replace its keys with a master's dump, and whether the last time is
 	// unfinished.
 	Loads func() (begun uint64, isPartial bool)
+	// IsReadOnly reports whether the node is a Redis replica that accepts only its master's changes.
+	IsReadOnly func() bool
 }
 
 // A Cluster is a node's view of its cluster.
@@ -349,7 +351,7 @@ func (s *Service) describe(ctx context.Context, local bool) *description {
 	if k == nil {
 		return d
 	}
-	d.Logins, d.Databases = k.Logins(), k.Databases
+	d.Logins, d.Databases, d.NoRestore = k.Logins(), k.Databases, k.refusesRestore()
 	d.Owners = make([]route.NodeID, slab.Slots)
 	if t := s.table(); t != nil {
 		for slot := range d.Owners {
@@ -371,6 +373,17 @@ func (k *Keyspace) loads() (begun uint64, isPartial bool) {
 	return k.Loads()
 }
 
+// refusesRestore returns the reason why no keys may be restored into the node now, or "".
+func (k *Keyspace) refusesRestore() string {
+	if k.IsReadOnly != nil && k.IsReadOnly() {
+		return "the node is a read-only Redis replica; restore into its master, or run REPLICAOF NO ONE first"
+	}
+	if _, isPartial := k.loads(); isPartial {
+		return "a full synchronization with a Redis master has left the node's keys incomplete; run REPLICAOF NO ONE and FLUSHALL first"
+	}
+	return ""
+}
+
 func (k *Keyspace) functions() [][]byte {
 	if k.Functions == nil {
 		return nil
@@ -390,15 +403,19 @@ func (k *Keyspace) users() []string {
 	return lines
 }
 
-// isEmpty reports whether no key is visible to clients. The item count does not show this, because it includes
-// expired and flushed items.
-func (k *Keyspace) isEmpty() bool {
-	found, databases := len(k.functions()) > 0, k.Store.Databases()
+func (k *Keyspace) isEmpty() bool { return len(k.functions()) == 0 && !k.hasKeys(nil) }
+
+// hasKeys reports whether a key of the slots is visible to clients; nil means all slots. The item count does not show
+// this, because it includes expired and flushed items.
+func (k *Keyspace) hasKeys(slots *slotSet) (found bool) {
+	databases := k.Store.Databases()
 	for cursor, done := (slab.Cursor{Whole: true}), false; !done && !found; {
 		done = k.Store.Handle(0).Walk(&cursor, time.Now().UnixMilli(), walkBuckets, func(it slab.Item) bool {
-			_, found = clientDatabase(databases, it.DB())
+			if slots == nil || slots[slotOf(it.Stamp())] {
+				_, found = clientDatabase(databases, it.DB())
+			}
 			return !found
 		})
 	}
-	return !found
+	return found
 }

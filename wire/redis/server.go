@@ -206,6 +206,9 @@ func (s *Server) EndLoad() { s.setPartial(false) }
 // HasPartialData reports whether a load has begun and has not ended.
 func (s *Server) HasPartialData() bool { return s.replica.HasPartialData() }
 
+// IsReadOnlyReplica reports whether the server accepts only its master's changes.
+func (s *Server) IsReadOnlyReplica() bool { return s.replica.Active() && s.knobs.readOnly.Load() }
+
 func (s *Server) setPartial(isPartial bool) {
 	if s.env.KeepPartial != nil {
 		s.env.KeepPartial(isPartial)
