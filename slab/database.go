@@ -140,8 +140,12 @@ func (x *Held) table(dbs ...uint16) []uint16 {
 func (x *Held) SwapDatabases(a, b uint16, nowMS int64) error {
 	list := x.table(a, b)
 	list[a], list[b] = list[b], list[a]
+	x.h.s.swaps.Add(1)
 	return x.keepDatabases(list, nowMS)
 }
+
+// Swaps returns the number of SwapDatabases calls.
+func (s *Store) Swaps() uint32 { return s.swaps.Load() }
 
 // SetDatabases adopts a mapping returned by another store's Databases method. The caller has called LockEvery.
 func (x *Held) SetDatabases(list []uint16, nowMS int64) error {

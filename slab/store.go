@@ -93,6 +93,7 @@ type Store struct {
 	log          EffectLog
 	objects      Objects
 	databases    atomic.Pointer[databases] // nil: every database maps to itself
+	swaps        atomic.Uint32             // see Swaps
 	lastDB       uint16                    // the last result of emptyDatabase, or 0; guarded by the locks of all shards
 	policy       atomic.Uint32             // Scope and Order
 	own          func(slot uint16) bool    // see FlushOwn; nil means all slots

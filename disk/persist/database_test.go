@@ -3,6 +3,7 @@ package persist
 import (
 	"fmt"
 	"testing"
+	"time"
 
 	"github.com/pandabeardb/panda/disk/dio/diotest"
 	"github.com/pandabeardb/panda/disk/effectlog"
@@ -93,5 +94,43 @@ func TestDatabasesStayEmpty(t *testing.T) {
 		return nil
 	}); err != nil || flushes != commands {
 		t.Errorf("%d flushes in the log: %v", flushes, err)
+	}
+}
+
+// A client fills database 1 during a snapshot, and swaps it in. Without a log, the scan has missed some of the new keys.
+func TestSwapWithinASnapshot(t *testing.T) {
+	const keys = 30_000
+	disk := diotest.New()
+	r := open(t, testConfig(disk, ModeSnapshot, FsyncNo))
+	defer r.close()
+	r.endSnapshots()
+	fill := func(db uint16) {
+		var x slab.Held
+		r.store.Handle(0).LockEvery(&x)
+		defer x.Unlock()
+		for i := range keys {
+			r.put(&x, db, fmt.Sprint(i), i)
+		}
+		if err := x.SwapDatabases(0, db, testNowMS); err != nil {
+			t.Fatal(err)
+		}
+	}
+	fill(0)
+	swapped := false
+	err := r.k.take(func(time.Duration) bool {
+		if !swapped {
+			swapped = true
+			fill(1)
+		}
+		return true
+	})
+	if err != nil || !swapped {
+		t.Fatalf("%v, swapped %v", err, swapped)
+	}
+	again := open(t, testConfig(crashed(t, r, disk), ModeSnapshot, FsyncNo))
+	defer again.close()
+	again.store.LoadDatabases()
+	if n := again.store.Handle(0).Count(0); n != keys {
+		t.Errorf("database 0 always had %d keys, and the snapshot has %d", keys, n)
 	}
 }

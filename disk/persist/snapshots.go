@@ -1,6 +1,7 @@
 package persist
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"math"
@@ -25,6 +26,9 @@ const (
 	// noExpiryMS is a time at which nothing has expired. An item belongs to the store until an effect removes it, and
 	// until then a loop with a lagging clock may extend its TTL.
 	noExpiryMS = 0
+
+	// scansMax limits the scans for one snapshot, so that frequent swaps of databases cannot prevent every snapshot.
+	scansMax = 3
 
 	// dueEvery is how often the goroutine checks whether a snapshot is due.
 	dueEvery = time.Second
@@ -251,15 +255,27 @@ func (k *Keyspace) rest(d time.Duration) bool {
 	}
 }
 
-// take writes a snapshot by scanning the store while clients change it. The snapshot contains every effect up to the
+var errSwapped = errors.New("databases were swapped during the scan")
+
+// take writes a snapshot. Without a log, it starts over if databases were swapped during the scan: the snapshot could
+// show one that the scan saw half filled, in place of one that was complete all the time.
+func (k *Keyspace) take(rest func(time.Duration) bool) error {
+	k.snapshots.running.Store(true)
+	defer k.snapshots.running.Store(false)
+	for scans := 1; ; scans++ {
+		if err := k.tryTake(rest, !k.logs() && scans < scansMax); err != errSwapped {
+			return err
+		}
+	}
+}
+
+// tryTake writes a snapshot by scanning the store while clients change it. The snapshot contains every effect up to the
 // group `begin`, because those effects are applied to the shards before the scan reads them. It may also contain later
 // effects; replaying the log after that group repeats or supersedes them.
-func (k *Keyspace) take(rest func(time.Duration) bool) error {
-	s := &k.snapshots
+func (k *Keyspace) tryTake(rest func(time.Duration) bool, failsOnSwap bool) error {
+	s, swaps := &k.snapshots, k.store.Swaps()
 	s.doneItems.Store(0)
 	s.ofItems.Store(k.store.Stats().Items)
-	s.running.Store(true)
-	defer s.running.Store(false)
 	begun := time.Now()
 	changed, logBytes := k.changes(), k.logWritten.Load()
 	defer k.full.reserved.Store(false)
@@ -277,6 +293,10 @@ func (k *Keyspace) take(rest func(time.Duration) bool) error {
 	}
 	walk := walk{k: k, w: w, out: w, batch: k.stream.NewBatch(), flushes: k.store.Flushes(), cursor: slab.Cursor{Whole: true}}
 	err = walk.run(rest)
+	if err == nil && failsOnSwap && k.store.Swaps() != swaps {
+		walk.batch.Clear()
+		return cmp.Or(w.Abandon(), errSwapped)
+	}
 	if err == nil {
 		err = walk.finish()
 	}
