@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/binlog/gtid"
 	"github.com/pandabeardb/panda/disk/datadir"
 	"github.com/pandabeardb/panda/disk/sql"
@@ -86,8 +87,9 @@ func (m *Server) Snapshot(ctx context.Context, _ int, allowStale bool, whileLock
 		return nil, err
 	}
 	defer session.Close() // releases the lock
+	var applied disk.SourcePosition
 	for began := time.Now(); ; {
-		err := session.Run([]byte("SET lock_wait_timeout = 1; FLUSH TABLES WITH READ LOCK"), nowhere{})
+		applied, err = m.lockTables(session)
 		if v := session.Variables(); allowStale && isNoMajority(err) {
 			if v.StaleReads {
 				return nil, errors.New("the replica has changes that a majority of its shard has not committed; use another node, or pass --only keys")
@@ -95,14 +97,14 @@ func (m *Server) Snapshot(ctx context.Context, _ int, allowStale bool, whileLock
 			v.StaleReads = true
 			continue
 		}
-		if e, ok := errors.AsType[*errno.Error](err); !ok || e.Code != errno.LockWaitTimeout && e.Code != errno.LockDeadlock {
-			if err != nil {
-				return nil, withoutStaleReadsAdvice(err)
-			}
+		if err == nil {
 			break
 		}
+		if !isLockBusy(err) {
+			return nil, withoutStaleReadsAdvice(err)
+		}
 		if time.Since(began) > lockWaitMax {
-			return nil, fmt.Errorf("a write statement or LOCK TABLES was continuously active for %s; see SHOW PROCESSLIST", lockWaitMax)
+			return nil, fmt.Errorf("a write statement, a replicated transaction or LOCK TABLES was continuously active for %s; see SHOW PROCESSLIST", lockWaitMax)
 		}
 		for paused := time.Now(); time.Since(paused) < lockRetryPause; time.Sleep(10 * time.Millisecond) {
 			if err := cmp.Or(ctx.Err(), waiting()); err != nil {
@@ -114,6 +116,9 @@ func (m *Server) Snapshot(ctx context.Context, _ int, allowStale bool, whileLock
 	if s.SnapshotState, err = m.readState(session); err != nil {
 		return nil, err
 	}
+	if applied.File != "" {
+		s.Master = new(Position(applied.LogPosition))
+	}
 	if s.Snapshot, err = m.dir.Snapshot(); err != nil {
 		return nil, err
 	}
@@ -121,6 +126,29 @@ func (m *Server) Snapshot(ctx context.Context, _ int, allowStale bool, whileLock
 	m.dir.ExpectWhole(s.Snapshot)
 	whileLocked()
 	return s, nil
+}
+
+var errSlaveInGroup = errors.New("the slave has applied a part of a transaction that cannot be rolled back")
+
+// lockTables tries once to take the global read lock, and returns slave.Slave.PositionOfTables. The lock alone could
+// stop a slave between a change of a non-transactional table and the end of its group.
+func (m *Server) lockTables(session *sql.Session) (applied disk.SourcePosition, err error) {
+	if m.slave != nil {
+		defer m.slave.Hold(time.Second)()
+	}
+	if err := session.Run([]byte("SET lock_wait_timeout = 1; FLUSH TABLES WITH READ LOCK"), nowhere{}); err != nil || m.slave == nil {
+		return applied, err
+	}
+	if applied, err = m.slave.PositionOfTables(); err == nil && applied.Mark != 0 {
+		err = cmp.Or(session.Run([]byte("UNLOCK TABLES"), nowhere{}), errSlaveInGroup)
+	}
+	return applied, err
+}
+
+// isLockBusy reports whether lockTables may succeed later.
+func isLockBusy(err error) bool {
+	e, ok := errors.AsType[*errno.Error](err)
+	return err == errSlaveInGroup || ok && (e.Code == errno.LockWaitTimeout || e.Code == errno.LockDeadlock)
 }
 
 // connectForBackup opens a session whose statements see every acknowledged commit, whatever the global variables say.

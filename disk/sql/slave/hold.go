@@ -2,25 +2,41 @@ package slave
 
 import (
 	"context"
+	"sync"
 	"time"
 
+	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/sql/applier"
 )
 
 // Hold keeps the SQL thread from beginning another group until the returned function is called. It waits for the
-// current group to end, for at most `patience`. The thread still counts as running, and can be stopped.
+// current group to end, for at most `patience`. The thread still counts as running, and can be stopped. Several
+// holds may overlap.
 func (s *Slave) Hold(patience time.Duration) (release func()) {
-	s.held.Store(true)
+	s.holds.Add(1)
 	for began := time.Now(); s.applying.Load() && time.Since(began) < patience; {
 		time.Sleep(interruptInterval)
 	}
-	return func() { s.update(func() { s.held.Store(false) }) }
+	return sync.OnceFunc(func() { s.update(func() { s.holds.Add(-1) }) })
 }
 
-// beginGroup waits while the thread is held. It sets the flag `applying` before it reads the flag `held`, and Hold does
-// the reverse, so at least one of them sees the other's flag.
+// PositionOfTables returns how much of the master's log the tables contain, while the caller has the global read lock.
+// SHOW SLAVE STATUS may still have the position before the last commit. The result is zero unless the SQL thread runs.
+// A Mark means that no position fits, because a group may be partly applied.
+func (s *Slave) PositionOfTables() (p disk.SourcePosition, err error) {
+	if !s.Running().SQL {
+		return p, nil
+	}
+	if _, p, err = s.options.Commits.StoredPositions(); p.File == applier.StartOfLog {
+		p.LogPosition = disk.LogPosition{}
+	}
+	return p, err
+}
+
+// beginGroup waits while the thread is held. It sets the flag `applying` before it reads `holds`, and Hold does
+// the reverse, so at least one of them sees the other's change.
 func (t *sqlThread) beginGroup(ctx context.Context) error {
-	for t.applying.Store(true); t.held.Load(); t.applying.Store(true) {
+	for t.applying.Store(true); t.holds.Load() > 0; t.applying.Store(true) {
 		if t.applier.Merged() > 0 { // commit now, so that clients do not wait for the locks of merged groups
 			if err := t.applier.Commit(); err != nil {
 				return err
@@ -30,7 +46,7 @@ func (t *sqlThread) beginGroup(ctx context.Context) error {
 		t.mu.Lock()
 		changed := t.nextChange()
 		t.mu.Unlock()
-		if t.held.Load() {
+		if t.holds.Load() > 0 {
 			select {
 			case <-changed:
 			case <-ctx.Done():

@@ -102,7 +102,8 @@ type Slave struct {
 
 	commitsSingly bool // set by tests, to compare batches with the plain path
 
-	held, applying atomic.Bool // held: see Hold; applying: the SQL thread is within a group
+	holds    atomic.Int32 // see Hold
+	applying atomic.Bool  // the SQL thread is within a group
 }
 
 // A thread is the receiver or the SQL thread.
