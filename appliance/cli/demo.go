@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"os"
@@ -36,9 +37,9 @@ func newDemo(code *int, stderr io.Writer) *cobra.Command {
 			return nil
 		},
 		Run: func(c *cobra.Command, _ []string) {
-			ctx, stop := signal.NotifyContext(c.Context(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGPIPE)
+			ctx, out, stop := demoContext(c.Context(), c.OutOrStdout())
 			defer stop()
-			if err := demo.Run(ctx, o, c.OutOrStdout()); err != nil && ctx.Err() == nil {
+			if err := demo.Run(ctx, o, out); err != nil && ctx.Err() == nil {
 				fmt.Fprintln(stderr, "panda: demo:", err)
 				*code = config.ExitFailure
 			}
@@ -51,4 +52,27 @@ func newDemo(code *int, stderr io.Writer) *cobra.Command {
 	f.BoolVar(&o.OtherPorts, "other-ports", false, "do not use the usual ports, even if they are free")
 	complete(c, "nodes", "1", "3", "5")
 	return c
+}
+
+// demoContext returns a context that ends when the user stops the demo, or when a write to the returned output fails.
+// SIGPIPE must not end it, because a write to a killed node's socket raises that signal too.
+func demoContext(parent context.Context, stdout io.Writer) (ctx context.Context, out io.Writer, stop func()) {
+	signal.Ignore(syscall.SIGPIPE)
+	ctx, stop = signal.NotifyContext(parent, os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
+	ctx, cancel := context.WithCancel(ctx)
+	return ctx, cancelingWriter{stdout, cancel}, stop
+}
+
+// A cancelingWriter calls cancel when a write fails.
+type cancelingWriter struct {
+	out    io.Writer
+	cancel func()
+}
+
+func (w cancelingWriter) Write(p []byte) (int, error) {
+	n, err := w.out.Write(p)
+	if err != nil {
+		w.cancel()
+	}
+	return n, err
 }
