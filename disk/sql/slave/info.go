@@ -249,6 +249,7 @@ func (s *Slave) load() error {
 		return err
 	}
 	if lines, err = s.readInfo(s.options.RelayInfo); err == nil && lines != nil {
+		lines[0] = strings.Replace(lines[0], `.\`, "./", 1) // written on Windows
 		err = s.applied.parse(lines)
 	}
 	if err != nil && stored.File == "" {
@@ -266,7 +267,7 @@ func (s *Slave) load() error {
 			s.options.Log.Warn("[mysql] the slave did not stop cleanly; it will fetch the relay log again", "file", s.applied.master.File, "position", stored.Offset)
 		}
 		return s.discardRelayLog()
-	case lines == nil && !s.options.Replicated && s.relay.hasMasterEvents():
+	case lines == nil && s.relay.hasMasterEvents():
 		return fmt.Errorf("%s is missing, so it is unknown which events of the relay log were applied; check the option relay-log-info-file", s.options.RelayInfo)
 	case lines == nil: // as after a restore without relay-log.info
 		s.applied.master.LogPosition = s.master.received
@@ -274,12 +275,12 @@ func (s *Slave) load() error {
 	case s.options.Variables.Number("relay_log_recovery") != 0:
 		return s.discardRelayLog()
 	}
-	if file := s.relay.pathOf(s.applied.relay.File); path.Clean(file) != path.Clean(lines[0]) {
-		s.options.Log.Warn("[mysql] the relay log's folder has changed; the slave will fetch the log again", "was", lines[0], "is", file)
-		return s.discardRelayLog()
-	}
 	if err := s.relay.checkPosition(s.applied.relay); err != nil {
 		s.options.Log.Warn("[mysql] the relay log is incomplete; the slave will fetch it again", "file", s.applied.relay.File, "error", err)
+		return s.discardRelayLog()
+	}
+	if file := s.relay.pathOf(s.applied.relay.File); path.Clean(file) != path.Clean(lines[0]) && !s.relay.matches(s.applied, s.master.received) {
+		s.options.Log.Warn("[mysql] the relay log's folder has changed; the slave will fetch the log again", "was", lines[0], "is", file)
 		return s.discardRelayLog()
 	}
 	return s.relay.rotate()

@@ -134,6 +134,18 @@ func (r *relayLog) masterPosition(target disk.LogPosition, known progress) (at d
 	return at, err == nil && at.File != ""
 }
 
+// matches reports whether the events confirm the positions in both info files. This tells a relay log that was moved from
+// an outdated one with the same file names. The log must have a file.
+func (r *relayLog) matches(applied progress, received disk.LogPosition) bool {
+	at, ok := r.masterPosition(applied.relay, progress{})
+	last, err := r.files.Last()
+	if !ok || at != applied.master.LogPosition || err != nil {
+		return false
+	}
+	at, ok = r.masterPosition(disk.LogPosition{File: last.Name, Offset: uint64(last.Size)}, applied)
+	return ok && at == received
+}
+
 // append writes events, which the SQL thread can then read. xidEnd is the end of the last XID event among them, or 0.
 func (r *relayLog) append(events []byte, xidEnd int) error {
 	r.mu.Lock()

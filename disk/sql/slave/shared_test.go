@@ -22,6 +22,10 @@ type clusterLog struct {
 
 func (l *clusterLog) Sync() error { return nil }
 
+func (l *clusterLog) StoredPositions() (own disk.LogPosition, source disk.SourcePosition, err error) {
+	return own, source, nil
+}
+
 func (l *clusterLog) Commit(o disk.CommitOptions) error {
 	if l.positions[l.series] == nil {
 		l.positions[l.series] = map[disk.LogPosition]bool{}
@@ -65,5 +69,28 @@ func TestNewPositionIsNeverStoredInOldSeries(t *testing.T) {
 		if len(positions) > 1 {
 			t.Errorf("one series contains the positions %v", positions)
 		}
+	}
+}
+
+func TestAdoptionWithoutRelayInfoSkipsNothing(t *testing.T) {
+	files, log := diotest.New(), &clusterLog{positions: map[uint64]map[disk.LogPosition]bool{}}
+	n, err := openNode(t, files, newMasterLog(20, 1000))
+	if err != nil {
+		t.Fatal(err)
+	}
+	n.run("CHANGE MASTER TO MASTER_HOST='master'; START SLAVE IO_THREAD")
+	n.awaitReceived()
+	n.close()
+
+	s := slave.Open(slave.Options{
+		Folder: func(string) (dio.FS, error) { return files, nil }, MasterInfo: "master.info", RelayInfo: "other.info", DefaultRelayLog: "relay", SkipStart: true,
+		Log: slog.New(slog.DiscardHandler), Variables: variables.NewGlobal(func(string) {}), Commits: log, Replicated: true, DropTemporaryTables: func() {},
+	})
+	defer s.Close()
+	if err := s.Resume(nil, log.save); err != nil {
+		t.Fatal(err)
+	}
+	if len(log.positions) > 0 {
+		t.Errorf("the cluster stored %v as applied", log.positions)
 	}
 }

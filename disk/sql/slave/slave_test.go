@@ -3,6 +3,7 @@ package slave_test
 import (
 	"cmp"
 	"fmt"
+	"io"
 	"path"
 	"strings"
 	"sync"
@@ -188,6 +189,64 @@ func TestRelayLogReturnsToEarlierFolder(t *testing.T) {
 			t.Error(err)
 		}
 	})
+}
+
+// The master may have purged the events, so a relay log that is intact must be kept however the files spell its path.
+func TestRelayLogIsKeptUnderAnotherPath(t *testing.T) {
+	for _, c := range []struct {
+		name, option, inIndex, inInfo string
+		isOutdated                    bool // the log does not end at the position in master.info
+	}{
+		{name: "moved, with an edited index", option: "/new/relay", inIndex: "/new/", inInfo: "/old/"},
+		{name: "outdated", option: "/new/relay", inIndex: "/new/", inInfo: "/old/", isOutdated: true},
+		{name: "absolute in the info file only", inIndex: "./", inInfo: "/data/"},
+		{name: "written on Windows", inIndex: `.\`, inInfo: `.\`},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			log, files := newMasterLog(20, 1000), diotest.New()
+			n, err := openNode(t, files, log)
+			if err != nil {
+				t.Fatal(err)
+			}
+			n.run("CHANGE MASTER TO MASTER_HOST='master'; START SLAVE UNTIL MASTER_LOG_FILE='%s', MASTER_LOG_POS=%d", logName, log.offsets[5+5*10])
+			testenv.Await(t, "the UNTIL position", func() bool { return !n.slave.Running().SQL })
+			n.awaitReceived()
+			n.close()
+			replaceIn(t, files, "relay.index", "./", c.inIndex)
+			replaceIn(t, files, "relay-log.info", "./", c.inInfo)
+			want, start := log.end, "START SLAVE SQL_THREAD"
+			if c.isOutdated {
+				replaceIn(t, files, "master.info", fmt.Sprint(log.end), fmt.Sprint(log.end+1))
+				want, start = log.offsets[5+5*10], "START SLAVE"
+			}
+
+			log.adjust = func(o *slave.Options) { o.RelayLog = c.option }
+			n = newNode(t, files, log)
+			if got := n.status("Read_Master_Log_Pos"); got != want {
+				t.Fatalf("the slave has received the log up to %d, want %d", got, want)
+			}
+			n.run("%s", start)
+			if err := n.catchUp(); err != nil {
+				t.Error(err)
+			}
+		})
+	}
+}
+
+func replaceIn(t *testing.T, files dio.FS, name, old, replacement string) {
+	t.Helper()
+	f, err := files.Open(name, dio.Create)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer f.Close()
+	text, err := io.ReadAll(io.NewSectionReader(f, 0, 1<<20))
+	if err == nil { // no replacement is shorter
+		_, err = f.WriteAt([]byte(strings.ReplaceAll(string(text), old, replacement)), 0)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
 }
 
 func TestRenamedRelayInfoSkipsNothing(t *testing.T) {
