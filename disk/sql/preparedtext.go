@@ -18,7 +18,7 @@ func (d dialect) parse(s *Session, text []byte) (ast.Statement, error) {
 	return tree, err
 }
 
-// followClientCharset converts the statement if SET NAMES has changed the meaning of its strings' bytes. The planner and
+// followClientCharset converts the statement if SET NAMES has changed the meaning of its text's bytes. The planner and
 // the binary log both take a statement to be in the client's current character set. If the conversion would change a
 // value, the statement is refused.
 func (p *Prepared) followClientCharset() error {
@@ -35,13 +35,14 @@ func (p *Prepared) followClientCharset() error {
 		}
 		return true
 	})
-	if !plain {
+	text, exact := values.ConvertCharset(nil, p.text, from, to)
+	convertible := exact && !introduced
+	if plain && !convertible {
+		return errno.New(errno.NeedReprepare)
+	}
+	if !convertible || bytes.Equal(text, p.text) { // names and separators need the conversion too, but are no reason to refuse
 		p.alsoValidIn = to
 		return nil
-	}
-	text, exact := values.ConvertCharset(nil, p.text, from, to)
-	if !exact || introduced {
-		return errno.New(errno.NeedReprepare)
 	}
 	converted := dialect{p.dialect.mode, to}
 	tree, err := converted.parse(p.session, text)
