@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"bytes"
 	"fmt"
+	"math/rand/v2"
 	"net"
 	"path/filepath"
 	"strings"
@@ -33,6 +34,11 @@ func putOnFlash(t *testing.T, n *Node, m net.Conn, keys ...string) {
 		fmt.Fprintf(&in, "set %s 0 0 100 noreply\r\n%s\r\n", key, flashText(key))
 	}
 	exchange(t, m, in.String()+"mn\r\n", "MN\r\n")
+	awaitFlash(t, n, keys...)
+}
+
+func awaitFlash(t *testing.T, n *Node, keys ...string) {
+	t.Helper()
 	h := n.store.Handle(0)
 	for _, key := range keys {
 		k := h.Key(0, []byte(key))
@@ -75,6 +81,41 @@ func TestTransactionFindsFlashAfterSelect(t *testing.T) {
 	putOnFlash(t, n, m, "a")
 	exchange(t, r, "SELECT 1\r\nMULTI\r\nSELECT 0\r\nSELECT 99\r\nMGET a\r\nEXEC\r\n",
 		"+OK\r\n+OK\r\n+QUEUED\r\n+QUEUED\r\n+QUEUED\r\n*3\r\n+OK\r\n-ERR DB index is out of range\r\n*1\r\n"+flashBulk("a"))
+}
+
+// Loading a request's last values from flash can push its first ones back. No part of the request may fail for that.
+func TestRequestFindsValuesThatReturnedToFlash(t *testing.T) {
+	n, _ := startLogged(t, "", "memory.limit", "8MB", "flash.files", filepath.Join(t.TempDir(), "flash")+":64MB")
+	m, c := dial(t, n.Addrs()[0]), redisClient(t, n)
+	const keys, size = 500, 30_000
+	for i := range keys {
+		exchange(t, m, fmt.Sprintf("set %d 0 0 %d\r\n%s\r\n", i, size, strings.Repeat("v", size)), "STORED\r\n")
+	}
+	random := rand.New(rand.NewPCG(1, 1))
+	for round := range 20 {
+		request := []string{"eval", "for _, k in ipairs(KEYS) do redis.call('getrange', k, 0, 0) end", "100"}
+		for _, i := range random.Perm(keys)[:100] {
+			request = append(request, fmt.Sprint(i))
+		}
+		if round%2 == 1 {
+			c.Call("multi")
+			for _, key := range request[3:] {
+				c.Call("getrange", key, "0", "0")
+			}
+			request = []string{"exec"}
+		}
+		if reply := c.Call(request...); bytes.Contains(reply, []byte("-ERR")) {
+			t.Errorf("%s: %.100q", request[0], reply[bytes.Index(reply, []byte("-ERR")):])
+		}
+	}
+}
+
+// An item keeps the field for a chosen CAS token after it has lost that token.
+func TestValueWithFormerTokenReturnsFromFlash(t *testing.T) {
+	n, m, r := startWithFlash(t)
+	exchange(t, m, "ms a 100 E5\r\n"+flashText("a")+"\r\nmd a I\r\n", "HD\r\nHD\r\n")
+	awaitFlash(t, n, "a")
+	exchange(t, r, "GET a\r\n", flashBulk("a"))
 }
 
 func TestDigestsReadValuesOnFlash(t *testing.T) {

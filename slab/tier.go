@@ -505,10 +505,19 @@ func (l *Locked) Recalls(it Item, nowMS int64) bool {
 // Reads returns the recent read count, from 0 to 3, of the item that Find returned.
 func (l *Locked) Reads() int { return int(*l.lookupSlot() & freqMask / freqOne) }
 
+// RefillSpec describes the item that Locked.Refill needs for a stub.
+func (it Item) RefillSpec() Spec {
+	spec := Spec{ValueLen: it.tierLen(), Flags: it.Flags(), ExpiresAtMS: it.ExpiresAtMS(), Evictable: it.Evictable()}
+	if it.CAS() != it.Version() {
+		spec.CAS = it.CAS()
+	}
+	return spec
+}
+
 // Refill replaces a stub with a reserved item that holds the whole value. The keyspace and the CAS token do not change.
 // If the stub has gained a field that the reserved item lacks, Refill discards the reserved item and returns false.
 func (l *Locked) Refill(it, full Item) bool {
-	if !full.has(bitExpiry) && it.ExpiresAtMS() != 0 || !full.has(bitCAS) && it.has(bitCAS) || !full.has(bitFlags) && it.Flags() != 0 {
+	if !full.has(bitExpiry) && it.ExpiresAtMS() != 0 || !full.has(bitCAS) && it.CAS() != it.Version() || !full.has(bitFlags) && it.Flags() != 0 {
 		l.discard(full)
 		return false
 	}

@@ -73,6 +73,33 @@ func (s *Space) ReadString(name []byte) (value []byte, ok bool, err error) {
 	return value, err == nil, err
 }
 
+// Recall moves a key's string from flash back into memory, where it stays until Unlock. It waits for the disk. It does
+// nothing for any other key, and does not count as an access.
+func (s *Space) Recall(name []byte) error {
+	k := s.h.Key(s.db, name)
+	l := s.h.Under(&k)
+	defer l.Settle()
+	it, found := l.Find(s.nowMS)
+	if found != slab.Hit || !it.OnTier() {
+		return nil
+	}
+	value, err := it.ReadValue(s.scratch[:0])
+	if err == slab.ErrLost {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	s.scratch = value
+	full, err := s.h.Reserve(&k, it.RefillSpec())
+	if err != nil {
+		return ErrMemory
+	}
+	if full.WriteAt(value, 0); !l.Refill(it, full) {
+		return ErrMemory
+	}
+	return nil
+}
+
 // Len returns the length in bytes.
 func (v String) Len() int {
 	if v.it.IsNil() {

@@ -262,7 +262,13 @@ func (w *worker) run(row *command.Spec, args [][]byte) {
 	if row.ReadsFirst && keyed {
 		w.countSources(args)
 	}
-	row.Run(c)
+	if !keyed || srv.env.Tier == nil {
+		row.Run(c)
+	} else if text := w.recallLocked(args); text == "" {
+		row.Run(c)
+	} else {
+		c.Error(text)
+	}
 	if keyed && row.Flags&command.ReadOnly != 0 {
 		w.countReads(row, args)
 	} else if keyed {

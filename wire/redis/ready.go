@@ -1,6 +1,7 @@
 package redis
 
 import (
+	"github.com/pandabeardb/panda/slab/object"
 	"github.com/pandabeardb/panda/wire/redis/command"
 	"github.com/pandabeardb/panda/wire/redis/resp"
 	base "github.com/pandabeardb/panda/wire/worker"
@@ -90,6 +91,41 @@ func (s *session) recall(db uint16, row *command.Spec, args [][]byte, keys *int)
 			s.needsFlash = false
 			return errUnreadable
 		}
+	}
+	return ""
+}
+
+// recallLocked reads the values of w.keys that have returned to flash since session.ready saw them in memory. There are
+// few such values, and they cannot leave again, because the keys are locked. It returns an error text if the request
+// must be refused.
+func (w *worker) recallLocked(args [][]byte) (text string) {
+	for _, k := range w.keys {
+		if k.Access&command.NotKey != 0 {
+			continue
+		}
+		if err := w.space.Recall(args[k.Arg]); err == object.ErrMemory {
+			return errNoRoom
+		} else if err != nil {
+			return errUnreadable
+		}
+	}
+	return ""
+}
+
+// recallQueued is like recallLocked, for all commands of a transaction.
+func (w *worker) recallQueued(t *transaction) (text string) {
+	if w.server.env.Tier == nil {
+		return ""
+	}
+	db := w.current.db
+	defer w.space.Select(db)
+	for _, q := range t.commands {
+		w.space.Select(db)
+		w.keys, _ = q.row.AppendKeys(w.keys[:0], q.args)
+		if text = w.recallLocked(q.args); text != "" {
+			return text
+		}
+		db = w.server.selectedAfter(db, q.row, q.args)
 	}
 	return ""
 }

@@ -181,6 +181,11 @@ func exec(c *command.Call) {
 		w.unlock(nil)
 		return
 	}
+	if text := w.recallQueued(t); text != "" {
+		c.Error("EXECABORT Transaction discarded because of: " + text)
+		w.unlock(nil)
+		return
+	}
 	row, args, errors := c.Row, c.Args, c.Errors
 	start, wait := c.Start, c.MayWait
 	c.Array(len(t.commands))

@@ -282,10 +282,7 @@ type Refill struct {
 func (l *Loop) Plan(it slab.Item, f *Fetch, wanted bool) Refill {
 	p := Refill{f: f, value: f.read.Value, version: it.Version(), wanted: wanted}
 	if wanted {
-		p.spec = slab.Spec{ValueLen: len(p.value), Flags: it.Flags(), ExpiresAtMS: it.ExpiresAtMS(), Evictable: it.Evictable()}
-		if it.CAS() != it.Version() {
-			p.spec.CAS = it.CAS()
-		}
+		p.spec = it.RefillSpec()
 	}
 	return p
 }
@@ -342,7 +339,9 @@ func (l *Loop) Recall(hk *slab.Key) error {
 	p := l.Plan(it, f, true)
 	k.Unlock()
 	if !l.EndFetch(hk, &p) {
-		return ErrMemory
+		if v, ok := l.Handle.OnTier(hk, l.NowMS); ok && v.Version == p.version { // otherwise another loop was faster
+			return ErrMemory
+		}
 	}
 	return nil
 }
