@@ -244,20 +244,28 @@ func (g *Group) PendingCountOf(c Consumer) int {
 }
 
 // Deliver makes an entry pending for consumer c, with the delivery time and count in p. It takes the entry from any
-// previous owner.
+// previous owner. After an error nothing has changed.
 func (g *Group) Deliver(c Consumer, p Pending) error {
 	id := p.ID.bytes()
-	if old, ok := g.Pending(p.ID); ok && old.consumer != c.number {
-		g.c.dropSide(g.c.groupKey(keyOwned, []uint32{g.number, old.consumer}, id[:]))
+	owned := func(consumer uint32) []byte { return g.c.groupKey(keyOwned, []uint32{g.number, consumer}, id[:]) }
+	old, was := g.Pending(p.ID)
+	if err := g.c.setSide(owned(c.number), nil); err != nil {
+		return err
 	}
 	var v [pendingSize]byte
 	binary.LittleEndian.PutUint32(v[:], c.number)
 	binary.LittleEndian.PutUint64(v[4:], uint64(p.DeliveredMS))
 	binary.LittleEndian.PutUint64(v[12:], p.Times)
 	if err := g.c.setSide(g.c.groupKey(keyPending, []uint32{g.number}, id[:]), v[:]); err != nil {
+		if !was || old.consumer != c.number {
+			g.c.dropSide(owned(c.number))
+		}
 		return err
 	}
-	return g.c.setSide(g.c.groupKey(keyOwned, []uint32{g.number, c.number}, id[:]), nil)
+	if was && old.consumer != c.number {
+		g.c.dropSide(owned(old.consumer))
+	}
+	return nil
 }
 
 // Pending returns the pending entry with the given ID, if there is one.

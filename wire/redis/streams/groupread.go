@@ -5,30 +5,34 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/command"
 )
 
-// readGroup replies with a consumer's entries from one stream, and reports whether it has written any reply. ok is
-// false after an error.
-func (r *reading) readGroup(c *command.Call, key []byte, after object.ID) (has, ok bool) {
-	s, g, ok := openGroup(c, key, r.group)
-	if !ok {
-		return false, false
+// readGroup replies with a consumer's entries from one stream, and reports whether it has written any reply. The stream
+// and the group exist.
+func (r *reading) readGroup(c *command.Call, key []byte, after object.ID) (has bool, err error) {
+	s, err := c.Space.EditStream(key)
+	if err != nil {
+		return false, err
 	}
+	g := s.Group(r.group)
 	if after == newOnly && !g.LastID.Less(lastEntry(s)) {
-		return false, c.Ready != nil || noteAttempt(c, key, g, r.consumer)
+		if c.Ready == nil && !c.Redis70 { // see noteAttempt
+			_, err = consumerNamed(c, key, g, r.consumer, false)
+		}
+		return false, err
 	}
 	consumer, err := consumerNamed(c, key, g, r.consumer, after == newOnly && !r.noAck)
-	if err == nil {
-		begin(c, key)
-		if after == newOnly {
-			err = r.deliver(c, s, g, consumer)
-		} else {
-			err = r.repeat(c, s, g, consumer, after)
-		}
+	if err != nil {
+		return false, err
+	}
+	start := c.Mark()
+	if begin(c, key); after == newOnly {
+		err = r.deliver(c, s, g, consumer)
+	} else {
+		err = r.repeat(c, s, g, consumer, after)
 	}
 	if err != nil {
-		c.Buf = c.Buf[:c.Start]
-		c.Fail(err)
+		c.Buf = c.Buf[:start]
 	}
-	return err == nil, err == nil
+	return err == nil, err
 }
 
 // noteAttempt records a consumer even if it gets no entries, as Redis does since 7.2. It returns false after writing an
@@ -51,41 +55,45 @@ func consumerNamed(c *command.Call, key []byte, g *object.Group, name []byte, ac
 	consumer, ok := g.Consumer(name)
 	if !ok {
 		consumer = object.Consumer{Name: name, ActiveMS: -1}
-		c.Notify(command.ClassStream, "xgroup-createconsumer", key)
 	}
 	if consumer.SeenMS = c.NowMS; active {
 		consumer.ActiveMS = c.NowMS
 	}
-	return consumer, g.SaveConsumer(&consumer)
+	err := g.SaveConsumer(&consumer)
+	if !ok && err == nil {
+		c.Notify(command.ClassStream, "xgroup-createconsumer", key)
+	}
+	return consumer, err
 }
 
 // The method `deliver` replies with the entries that are new to the group, and adds them to the consumer's pending
-// entries.
+// entries. If memory runs out, it delivers fewer entries, and fails only if it cannot deliver any.
 func (r *reading) deliver(c *command.Call, s *object.Stream, g *object.Group, to object.Consumer) error {
 	first := rankAfter(s, g.LastID)
 	n := r.most(s.Len() - first)
 	ids := make([]object.ID, 0, n)
-	c.Array(n)
-	if n > 0 {
-		e := s.Range(first, n, false)
-		for e.Next() {
-			writeEntry(c, e.ID(), e.Fields())
-			ids = append(ids, e.ID())
-		}
+	for e := s.Range(first, n, false); e.Next(); {
+		ids = append(ids, e.ID())
 	}
-	for _, id := range ids {
+	for i, id := range ids {
+		if !r.noAck {
+			if err := g.Deliver(to, object.Pending{ID: id, DeliveredMS: c.NowMS, Times: 1}); err != nil {
+				if n = i; n == 0 {
+					return err
+				}
+				break
+			}
+		}
 		if g.EntriesRead >= 0 && (c.Redis70 && !hasGaps(s, id) || !c.Redis70 && !hasSkipped(s, g)) {
 			g.EntriesRead++
 		} else if s.Added() > 0 {
 			g.EntriesRead = entriesUpTo(s, id)
 		}
 		g.LastID = id
-		if r.noAck {
-			continue
-		}
-		if err := g.Deliver(to, object.Pending{ID: id, DeliveredMS: c.NowMS, Times: 1}); err != nil {
-			return err
-		}
+	}
+	c.Array(n)
+	for e := s.Range(first, n, false); e.Next(); {
+		writeEntry(c, e.ID(), e.Fields())
 	}
 	return g.Save()
 }

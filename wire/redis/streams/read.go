@@ -121,10 +121,11 @@ func read(c *command.Call) {
 		if s == nil {
 			continue
 		}
-		has := false
+		has, err := false, error(nil)
 		if r.group == nil {
 			has = r.readEntries(c, key, s, id)
-		} else if has, ok = r.readGroup(c, key, id); !ok {
+		} else if has, err = r.readGroup(c, key, id); err != nil && served == 0 { // an error must not hide delivered entries
+			c.Fail(err)
 			return
 		}
 		if has {
