@@ -224,6 +224,15 @@ func (s *Space) End() error {
 	return err
 }
 
+// Save closes a key's container before End does. Storing a new container fails if the index is full, so a command that
+// moves an element to a new key saves that key before it removes the element from its source.
+func (s *Space) Save(name []byte) error {
+	if c := s.opened(s.find(name)); c != nil {
+		return c.save()
+	}
+	return nil
+}
+
 // close saves all open containers.
 func (s *Space) close() (err error) {
 	for _, c := range s.open[:s.used] {

@@ -60,7 +60,10 @@ func moveOne(c *command.Call, from, to object.End) bool {
 	held := s.At(endIndex(s, from))
 	element := c.Scratch(len(held))
 	copy(element, held)
-	if err := t.Push(to, element); err != nil { // push first, so that a failure loses nothing
+	if err = t.Push(to, element); err == nil && t.Len() == 1 { // push first, so that a failure loses nothing
+		err = c.Space.Save(target)
+	}
+	if err != nil {
 		c.Fail(err)
 		return true
 	}

@@ -68,6 +68,9 @@ func move(c *command.Call) {
 		return
 	}
 	added, err := to.Add(member)
+	if added && to.Len() == 1 {
+		err = c.Space.Save(target)
+	}
 	if err != nil {
 		c.Fail(err)
 		return
