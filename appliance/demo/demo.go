@@ -43,7 +43,7 @@ func Run(ctx context.Context, o Options, out io.Writer) error {
 		if nodes[i], err = startNode(ctx, program, filepath.Join(folder, fmt.Sprint("node", i+1)), i, o.Nodes > 1, &ports); err != nil {
 			return err
 		}
-		running.Go(nodes[i].wait)
+		running.Go(func() { nodes[i].wait(os.Stderr) })
 	}
 	for _, n := range nodes {
 		if err := n.awaitServing(ctx); err != nil {

@@ -4,12 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"math/rand/v2"
 	"net"
 	"os"
 	"os/exec"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/pandabeardb/panda/appliance/status"
@@ -62,6 +64,7 @@ type node struct {
 	command     *exec.Cmd
 	log         string
 	ended       chan struct{}
+	served      atomic.Bool
 	admin       string
 	peerAddress string            // its cluster.listen
 	addresses   map[string]string // by protocol; set once the node is serving
@@ -91,8 +94,13 @@ func startNode(ctx context.Context, program, folder string, i int, clustered boo
 	return n, n.command.Start()
 }
 
-func (n *node) wait() {
+// wait waits for the node's end. If the node has failed by itself, wait prints its log, which the demo removes later.
+func (n *node) wait(problems io.Writer) {
 	_ = n.command.Wait() // the log says why
+	if state := n.command.ProcessState; n.served.Load() && state.ExitCode() > 0 {
+		log, _ := os.ReadFile(n.log)
+		fmt.Fprintf(problems, "The node with the console http://%s has ended with %v. Its log:\n%s", n.admin, state, log)
+	}
 	close(n.ended)
 }
 
@@ -107,6 +115,7 @@ func (n *node) awaitServing(ctx context.Context) error {
 	defer source.Close()
 	for {
 		if r, err := source.Read(ctx); err == nil && r.Server.PID == int64(n.command.Process.Pid) && len(r.Protocols) == protocolCount {
+			n.served.Store(true)
 			n.addresses = map[string]string{}
 			for _, p := range r.Protocols {
 				n.addresses[p.Name] = p.Addresses[0]

@@ -1,4 +1,4 @@
-needs "$PEERS/mysql-5.7/complete"
+needs mysql "$PEERS/mysql-5.7/complete"
 address 10.0.0.1
 host old 10.0.0.2
 host panda 10.0.0.3

@@ -1,4 +1,4 @@
-needs redis-cli curl
+needs redis-cli curl mysql
 data=/var/lib/panda/panda-data
 install -d /var/lib/panda
 mount -t tmpfs -o size=200m tmpfs /var/lib/panda
