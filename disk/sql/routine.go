@@ -180,6 +180,9 @@ func (s schemaChange) dropPrograms(schema string) (err error) {
 		}
 		s.server.routines.Drop(r)
 	}
+	if r := s.server.replica; r != nil && err == nil { // once the database is gone, repeating its DROP no longer removes them
+		err = r.dir.SyncSystemTables()
+	}
 	return err
 }
 
