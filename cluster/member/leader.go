@@ -276,16 +276,20 @@ func nextVoters(s *topology.State, self route.NodeID, silence func(route.NodeID)
 			remove = append(remove, v)
 		}
 	}
-	var candidates []topology.Member
+	var candidates, draining []topology.Member
+	staying, voterLeaves := 0, false
 	for _, m := range s.Members {
-		if !slices.Contains(s.Voters, m.ID) && silence(m.ID) == 0 && m.Phase == topology.Serving && !m.Down {
-			candidates = append(candidates, m)
+		votes := slices.Contains(s.Voters, m.ID)
+		if hasDrained(s, &m) {
+			voterLeaves = voterLeaves || votes
+			continue
 		}
-	}
-	staying := 0
-	for _, m := range s.Members {
-		if !hasDrained(s, &m) {
-			staying++
+		switch staying++; {
+		case votes || silence(m.ID) > 0 || m.Down:
+		case m.Phase == topology.Serving:
+			candidates = append(candidates, m)
+		case m.Phase == topology.Draining:
+			draining = append(draining, m)
 		}
 	}
 	want := voterCount(staying)
@@ -295,6 +299,9 @@ func nextVoters(s *topology.State, self route.NodeID, silence func(route.NodeID)
 			i--
 		}
 		remove, kept = append(remove, kept[i]), slices.Delete(kept, i, i+1)
+	}
+	if voterLeaves && len(kept)+len(candidates) < want { // a draining node may be stopped soon, but the voter could not leave otherwise
+		candidates = append(candidates, draining[:min(len(draining), want-len(kept)-len(candidates))]...)
 	}
 	for len(kept) < want && len(candidates) > 0 {
 		id := leastCrowded(s, kept, candidates)

@@ -73,6 +73,27 @@ func TestLeavingNodeHasNoVote(t *testing.T) {
 	}
 }
 
+func TestDrainedNodeReplacesALeavingVoter(t *testing.T) {
+	const serving, draining, leaving = topology.Serving, topology.Draining, topology.Leaving
+	for _, c := range []struct {
+		phases      []topology.Phase
+		add, remove []route.NodeID
+	}{
+		{[]topology.Phase{serving, serving, leaving, draining}, []route.NodeID{4}, []route.NodeID{3}},
+		{[]topology.Phase{serving, serving, leaving, draining, serving}, []route.NodeID{5}, []route.NodeID{3}},
+		{[]topology.Phase{serving, leaving, leaving, draining, draining, serving}, []route.NodeID{6, 4}, []route.NodeID{2, 3}},
+	} {
+		s := &topology.State{Table: new(route.Table), Voters: []route.NodeID{1, 2, 3}}
+		for i, phase := range c.phases {
+			s.Members = append(s.Members, topology.Member{ID: route.NodeID(i + 1), Phase: phase})
+		}
+		add, remove := nextVoters(s, 1, func(route.NodeID) time.Duration { return 0 })
+		if !slices.Equal(add, c.add) || !slices.Equal(remove, c.remove) {
+			t.Errorf("%v: added voters %v and removed %v", c.phases, add, remove)
+		}
+	}
+}
+
 func TestTokens(t *testing.T) {
 	s, now := &topology.State{CA: []byte("authority")}, time.Unix(1_800_000_000, 0)
 	first, second := newToken(s, now), newToken(s, now)
