@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/pandabeardb/panda/cluster/route"
 	"github.com/pandabeardb/panda/disk/rdb"
@@ -114,6 +115,7 @@ func (b *Backup) checkTarget(d *description, overwrite bool) error {
 func (b *Backup) sendItems(ctx context.Context, p *Progress, ownerOf func(slot uint16) *target, r *Restored) error {
 	var encoder rdb.Encoder
 	var value []byte
+	nowMS := time.Now().UnixMilli()
 	return b.eachReplay(ctx, p, func(from *replay) error {
 		return from.eachItem(func(item *record.Record, stored uint16) error {
 			if item.Type == record.TypePacked {
@@ -125,7 +127,7 @@ func (b *Backup) sendItems(ctx context.Context, p *Progress, ownerOf func(slot u
 				from.look(item, stored, func(it slab.Item) { value = it.AppendValue(value[:0]) })
 			}
 			item.Value = value
-			r.Keys++
+			r.countKey(item, nowMS)
 			t := ownerOf(slotOf(item.Stamp))
 			if t.items = record.Append(t.items, item); len(t.items) < itemFrameBytes {
 				return nil

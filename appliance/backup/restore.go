@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/pandabeardb/panda/appliance/migration"
 	"github.com/pandabeardb/panda/appliance/staging"
 	"github.com/pandabeardb/panda/cluster/topology"
 	"github.com/pandabeardb/panda/disk/binlog/replicated"
@@ -67,6 +68,16 @@ type Restored struct {
 	Warnings             []string
 	KeysTime, TablesTime time.Time // of the data from an archive
 	NodeBytes            int64     // the largest memory limit of the nodes that had the keys
+}
+
+const postponedWarning = "WARNING: some keys expire in about 206 years, because panda import had postponed their times; " +
+	"run `panda import --restore-expiry --to URL` on the restored node"
+
+// countKey records that an item is restored.
+func (r *Restored) countKey(item *record.Record, nowMS int64) {
+	if r.Keys++; migration.IsPostponed(item.ExpiryMS, nowMS) && !slices.Contains(r.Warnings, postponedWarning) {
+		r.Warnings = append(r.Warnings, postponedWarning)
+	}
 }
 
 // A restorer builds one restored directory.
@@ -291,7 +302,8 @@ func (r *restorer) restoreKeys(b *Backup) error {
 	if err != nil {
 		return err
 	}
-	file, err := snapshot.Create(folder, ".", snapshot.Options{CreatedMS: time.Now().UnixMilli()})
+	nowMS := time.Now().UnixMilli()
+	file, err := snapshot.Create(folder, ".", snapshot.Options{CreatedMS: nowMS})
 	if err != nil {
 		return err
 	}
@@ -301,7 +313,7 @@ func (r *restorer) restoreKeys(b *Backup) error {
 			w.sequences[slot] = max(w.sequences[slot], sequence+sequenceGap)
 		}
 		return from.eachItem(func(item *record.Record, stored uint16) error {
-			r.Keys++
+			r.countKey(item, nowMS)
 			from.look(item, stored, func(it slab.Item) {
 				r.KeyBytes += int64(it.Weight())
 				w.addItem(item, it)

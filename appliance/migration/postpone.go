@@ -60,6 +60,12 @@ func (p *postponement) postponedRange() (fromMS, toMS int64) {
 	return p.beganMS + postponementMS - horizonMS, p.beganMS + postponementMS + horizonMS
 }
 
+// IsPostponed reports whether an expiry time is one that RestoreExpiry would restore at the time nowMS.
+func IsPostponed(atMS, nowMS int64) bool {
+	fromMS, toMS := (&postponement{beganMS: nowMS}).postponedRange()
+	return atMS >= fromMS && atMS <= toMS
+}
+
 // postponeTime returns the expiry time that the target gets for a key, or for one of its fields.
 func (m *migration) postponeTime(key []byte, atMS int64, ofField bool) int64 {
 	fromMS, toMS := m.postponedRange()
