@@ -239,11 +239,11 @@ func (s *sender) freeze(ctx context.Context) (m moment, err error) {
 		mark()
 		return m, writeMessage(s.out, report{Frozen: true})
 	}
-	noted := false
-	m.snapshot, err = s.service.Tables.Snapshot(ctx, s.request.Shard, s.request.AllowStale, mark, func() error {
-		if !noted {
-			noted = true
-			return writeMessage(s.out, report{Note: "waiting for a long write statement or LOCK TABLES to end"})
+	noted := ""
+	m.snapshot, err = s.service.Tables.Snapshot(ctx, s.request.Shard, s.request.AllowStale, mark, func(cause string) error {
+		if cause != noted {
+			noted = cause
+			return writeMessage(s.out, report{Note: "waiting for " + cause})
 		}
 		return s.sendChanges()
 	})

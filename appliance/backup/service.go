@@ -56,7 +56,7 @@ type Service struct {
 
 // A TableSource is a mysqld.Server or a mysqld.Service.
 type TableSource interface {
-	Snapshot(ctx context.Context, shard int, allowStale bool, whileLocked func(), waiting func() error) (*mysqld.Snapshot, error)
+	Snapshot(ctx context.Context, shard int, allowStale bool, whileLocked func(), waiting func(cause string) error) (*mysqld.Snapshot, error)
 	DataDir() string
 	HasUserTables() bool
 }

@@ -47,12 +47,14 @@ func gateAt(t *testing.T, server, stop string) (port int, open func()) {
 	return l.Addr().(*net.TCPAddr).Port, open
 }
 
-// No position in the master's log describes a slave that has applied the MyISAM part of a group.
+// No position in the master's log describes a slave that has applied the MyISAM part of a group. The backup waits for
+// the rest, but must also succeed if the master never sends it.
 func TestBackupOfASlaveWithinAGroup(t *testing.T) {
 	testenv.LongOnly(t)
 	masterPort := ports.Free(t)
 	master := startLogging(t, "--skip-networking=0", "--bind-address=127.0.0.1", "--port="+masterPort, "--binlog-format=STATEMENT")
 	master.Must("CREATE DATABASE d; CREATE TABLE d.i (t TEXT) ENGINE InnoDB; CREATE TABLE d.m (n INT) ENGINE MyISAM")
+	start := master.Query("SHOW MASTER STATUS")[0]
 	master.Must("BEGIN; INSERT INTO d.i VALUES ('first'); INSERT INTO d.m VALUES (1); INSERT INTO d.i VALUES ('held back'); COMMIT")
 	end := master.Query("SHOW MASTER STATUS")[0]
 
@@ -66,9 +68,14 @@ func TestBackupOfASlaveWithinAGroup(t *testing.T) {
 	pid := strconv.Itoa(slave.Pid())
 	awaitBackups(t, pid)
 	dial := func() (net.Conn, error) { return net.Dial("unix", "@panda/backup/"+pid) }
-	m, err := backup.Take(t.Context(), dial, filepath.Join(t.TempDir(), "backup"), backup.Parts{Tables: true}, new(backup.Progress), func(string) { open() })
-	must(t, err)
-	if got, want := m.Tables.Master.String(), fmt.Sprintf("%s:%s", end[0], end[1]); got != want {
-		t.Errorf("the backup has the row, and the position %s instead of %s", got, want)
+	check := func(note func(string), position []any, isPartial bool) {
+		t.Helper()
+		m, err := backup.Take(t.Context(), dial, filepath.Join(t.TempDir(), "backup"), backup.Parts{Tables: true}, new(backup.Progress), note)
+		must(t, err)
+		if got, want := m.Tables.Master.String(), fmt.Sprintf("%s:%s", position[0], position[1]); got != want || m.Tables.PartlyApplied != isPartial {
+			t.Errorf("got the position %s and PartlyApplied %v, want %s and %v", got, m.Tables.PartlyApplied, want, isPartial)
+		}
 	}
+	check(func(string) {}, []any{start[0], start[1]}, true)
+	check(func(string) { open() }, []any{end[0], end[1]}, false)
 }

@@ -226,6 +226,12 @@ func describeBackup(m *backup.Manifest) string {
 		}
 		if t.Master != nil {
 			fmt.Fprintf(&b, "  master   applied up to %s\n", t.Master)
+			if len(m.Shards) > 0 {
+				b.WriteString("           WARNING: spread databases may have later changes, which a slave that starts there would repeat\n")
+			}
+		}
+		if t.PartlyApplied {
+			b.WriteString("           WARNING: the tables may have a part of the master's next transaction, which a slave would repeat\n")
 		}
 	}
 	return b.String()

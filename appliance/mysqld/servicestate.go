@@ -121,7 +121,7 @@ func (s *Service) server(shard int) (found *Server) {
 }
 
 // Snapshot calls Server.Snapshot for the node's own directory, or for the node's replica of a shard.
-func (s *Service) Snapshot(ctx context.Context, shard int, allowStale bool, whileLocked func(), waiting func() error) (*Snapshot, error) {
+func (s *Service) Snapshot(ctx context.Context, shard int, allowStale bool, whileLocked func(), waiting func(cause string) error) (*Snapshot, error) {
 	m := s.server(shard)
 	if m == nil {
 		return nil, fmt.Errorf("the node has no replica of shard %d any more; try again when panda cluster status shows no moves", shard)

@@ -23,6 +23,9 @@ import (
 const (
 	lockRetryPause = 4 * time.Second
 	lockWaitMax    = 10 * time.Minute
+	// groupTriesMax limits the attempts that find a slave within a group. The group may never end, as when the master
+	// has died, and the tables must be saved all the same.
+	groupTriesMax = 6
 )
 
 // A Position is a place in a binary log.
@@ -68,6 +71,8 @@ type SnapshotState struct {
 	UnloggedSlave bool `json:"unlogged_slave,omitempty"`
 	// Stale means that the replica could not catch up with a majority of its shard, so it may lack commits.
 	Stale bool `json:"stale,omitempty"`
+	// PartlyApplied means that the tables may contain a part of the group that begins at Master.
+	PartlyApplied bool `json:"partly_applied,omitempty"`
 }
 
 // HadRows implements sql.ReplayOptions.HadRows.
@@ -75,11 +80,22 @@ func (s *SnapshotState) HadRows(path string) bool {
 	return !s.Settings.Complete || s.Replica || slices.Contains(s.MemoryTables, path)
 }
 
-// Snapshot takes a snapshot under the global read lock, and calls whileLocked at that moment. While a running statement
-// blocks the lock, Snapshot calls the callback `waiting` repeatedly, and stops if the callback returns an error. A Server
+// An obstacle is a reason why a snapshot must wait. Its text follows "waiting for".
+type obstacle string
+
+func (o obstacle) Error() string { return string(o) }
+
+const (
+	longWrite   obstacle = "a long write statement or LOCK TABLES to end"
+	slaveGroup  obstacle = "the slave to finish a transaction that cannot be rolled back"
+	replicaCopy obstacle = "the shard to be copied to another node, or checked"
+)
+
+// Snapshot takes a snapshot under the global read lock, and calls whileLocked at that moment. While it must wait,
+// Snapshot calls the callback `waiting` repeatedly with the cause, and stops if the callback returns an error. A Server
 // has only one directory, so the shard argument is ignored. With allowStale, a replica that cannot catch up is copied as
 // it is.
-func (m *Server) Snapshot(ctx context.Context, _ int, allowStale bool, whileLocked func(), waiting func() error) (*Snapshot, error) {
+func (m *Server) Snapshot(ctx context.Context, _ int, allowStale bool, whileLocked func(), waiting func(cause string) error) (*Snapshot, error) {
 	ctx, hangUp := context.WithCancel(ctx) // a replica does not close until this session has ended
 	defer hangUp()
 	session, err := m.connectForBackup(hangUp)
@@ -87,9 +103,12 @@ func (m *Server) Snapshot(ctx context.Context, _ int, allowStale bool, whileLock
 		return nil, err
 	}
 	defer session.Close() // releases the lock
-	var applied disk.SourcePosition
-	for began := time.Now(); ; {
-		applied, err = m.lockTables(session)
+	for began, groupTries := time.Now(), 0; ; {
+		s, err := m.trySnapshot(session, groupTries < groupTriesMax)
+		if err == nil {
+			whileLocked()
+			return s, nil
+		}
 		if v := session.Variables(); allowStale && isNoMajority(err) {
 			if v.StaleReads {
 				return nil, errors.New("the replica has changes that a majority of its shard has not committed; use another node, or pass --only keys")
@@ -97,38 +116,58 @@ func (m *Server) Snapshot(ctx context.Context, _ int, allowStale bool, whileLock
 			v.StaleReads = true
 			continue
 		}
-		if err == nil {
-			break
-		}
-		if !isLockBusy(err) {
+		cause, canWait := err.(obstacle)
+		switch {
+		case !canWait:
 			return nil, withoutStaleReadsAdvice(err)
-		}
-		if time.Since(began) > lockWaitMax {
-			return nil, fmt.Errorf("a write statement, a replicated transaction or LOCK TABLES was continuously active for %s; see SHOW PROCESSLIST", lockWaitMax)
+		case cause == slaveGroup:
+			groupTries++
+		case time.Since(began) > lockWaitMax:
+			return nil, fmt.Errorf("gave up after waiting %s for %s; see SHOW PROCESSLIST, or in a cluster panda cluster status", lockWaitMax, cause)
 		}
 		for paused := time.Now(); time.Since(paused) < lockRetryPause; time.Sleep(10 * time.Millisecond) {
-			if err := cmp.Or(ctx.Err(), waiting()); err != nil {
+			if err := cmp.Or(ctx.Err(), waiting(string(cause))); err != nil {
 				return nil, err
 			}
+			if cause == replicaCopy && !m.dir.HasSnapshot() {
+				break
+			}
 		}
+	}
+}
+
+// trySnapshot makes one attempt. The session has the global read lock after a success, and does not have it after an
+// obstacle.
+func (m *Server) trySnapshot(session *sql.Session, awaitsGroup bool) (*Snapshot, error) {
+	if m.dir.HasSnapshot() { // do not delay the writers in vain
+		return nil, replicaCopy
+	}
+	applied, err := m.lockTables(session)
+	if e, ok := errors.AsType[*errno.Error](err); ok && (e.Code == errno.LockWaitTimeout || e.Code == errno.LockDeadlock) {
+		return nil, longWrite
+	} else if err != nil {
+		return nil, err
+	}
+	unlock := func(cause error) error { return cmp.Or(session.Run([]byte("UNLOCK TABLES"), nowhere{}), cause) }
+	if applied.Mark != 0 && awaitsGroup && m.slave.Running().SQL {
+		return nil, unlock(slaveGroup)
 	}
 	s := &Snapshot{server: m}
 	if s.SnapshotState, err = m.readState(session); err != nil {
 		return nil, err
 	}
-	if applied.File != "" {
+	if s.PartlyApplied = applied.Mark != 0; applied.File != "" {
 		s.Master = new(Position(applied.LogPosition))
 	}
-	if s.Snapshot, err = m.dir.Snapshot(); err != nil {
+	if s.Snapshot, err = m.dir.Snapshot(); errors.Is(err, datadir.ErrSnapshotOpen) {
+		return nil, unlock(replicaCopy)
+	} else if err != nil {
 		return nil, err
 	}
 	s.Time, s.Stale = time.Now(), session.Variables().StaleReads
 	m.dir.ExpectWhole(s.Snapshot)
-	whileLocked()
 	return s, nil
 }
-
-var errSlaveInGroup = errors.New("the slave has applied a part of a transaction that cannot be rolled back")
 
 // lockTables tries once to take the global read lock, and returns slave.Slave.PositionOfTables. The lock alone could
 // stop a slave between a change of a non-transactional table and the end of its group.
@@ -139,16 +178,7 @@ func (m *Server) lockTables(session *sql.Session) (applied disk.SourcePosition, 
 	if err := session.Run([]byte("SET lock_wait_timeout = 1; FLUSH TABLES WITH READ LOCK"), nowhere{}); err != nil || m.slave == nil {
 		return applied, err
 	}
-	if applied, err = m.slave.PositionOfTables(); err == nil && applied.Mark != 0 {
-		err = cmp.Or(session.Run([]byte("UNLOCK TABLES"), nowhere{}), errSlaveInGroup)
-	}
-	return applied, err
-}
-
-// isLockBusy reports whether lockTables may succeed later.
-func isLockBusy(err error) bool {
-	e, ok := errors.AsType[*errno.Error](err)
-	return err == errSlaveInGroup || ok && (e.Code == errno.LockWaitTimeout || e.Code == errno.LockDeadlock)
+	return m.slave.PositionOfTables()
 }
 
 // connectForBackup opens a session whose statements see every acknowledged commit, whatever the global variables say.

@@ -26,7 +26,7 @@ const (
 )
 
 // ErrSnapshotOpen is returned by Dir.Snapshot while another snapshot is open.
-var ErrSnapshotOpen = errors.New("another backup of the tables is running")
+var ErrSnapshotOpen = errors.New("a backup, or a copy or check of the replica, is reading the tables")
 
 // A Snapshot holds the files of a data directory as they would be if the server had been killed at one moment. The
 // server keeps writing: before it changes a block that has not been copied yet, it saves the old content in a temporary
@@ -81,6 +81,13 @@ func (d *Dir) Snapshot() (*Snapshot, error) {
 	slices.SortStableFunc(s.files, func(a, b *snapshotFile) int { return cmp.Compare(a.rank(), b.rank()) })
 	folder.attach(s)
 	return s, nil
+}
+
+// HasSnapshot reports whether a snapshot is open.
+func (d *Dir) HasSnapshot() bool {
+	d.snapshots.mu.Lock()
+	defer d.snapshots.mu.Unlock()
+	return d.snapshots.snapshot != nil
 }
 
 // rank orders the files for copying. The redo log comes first, so that commits soon need no copy-on-write, and ibdata10

@@ -21,11 +21,13 @@ func (s *Slave) Hold(patience time.Duration) (release func()) {
 }
 
 // PositionOfTables returns how much of the master's log the tables contain, while the caller has the global read lock.
-// SHOW SLAVE STATUS may still have the position before the last commit. The result is zero unless the SQL thread runs.
+// SHOW SLAVE STATUS may still have the position before the last commit. The result has no File unless the SQL thread runs.
 // A Mark means that no position fits, because a group may be partly applied.
 func (s *Slave) PositionOfTables() (p disk.SourcePosition, err error) {
 	if !s.Running().SQL {
-		return p, nil
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		return disk.SourcePosition{Mark: s.applied.master.Mark}, nil
 	}
 	if _, p, err = s.options.Commits.StoredPositions(); p.File == applier.StartOfLog {
 		p.LogPosition = disk.LogPosition{}
