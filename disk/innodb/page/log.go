@@ -24,8 +24,12 @@ var CheckpointOffsets = [2]int{LogBlock, 3 * LogBlock}
 type Checkpoint struct {
 	Number uint64
 	LSN    uint64
-	Offset int64 // position of the LSN in the concatenated log files
+	Offset int64 // position of the LSN in the concatenated log files; stored modulo CheckpointWrap
 }
+
+// CheckpointWrap is the size at which a checkpoint's offset wraps. In a larger log, which Percona Server and MariaDB can
+// create, only the block's number tells which of the possible offsets is meant.
+const CheckpointWrap = 1 << 32
 
 // ParseCheckpoint parses a checkpoint. ok reports whether its checksums are valid.
 func ParseCheckpoint(b []byte) (c Checkpoint, ok bool) {
@@ -51,7 +55,7 @@ func ParseLogBlock(b []byte) (h LogBlockHead, ok bool) {
 		return h, false
 	}
 	n := u32(b, 0)
-	h = LogBlockHead{n & numberMask, n&firstOfFlush != 0, u16(b, 4), u16(b, 6), u32(b, 8)}
+	h = LogBlockHead{n &^ firstOfFlush, n&firstOfFlush != 0, u16(b, 4), u16(b, 6), u32(b, 8)}
 	return h, h.Length <= LogBlock && LogChecksum(b) == u32(b, LogBlock-logBlockSum)
 }
 
@@ -85,7 +89,7 @@ func FinishLogBlock(b []byte, lsn, checkpoint uint64, flush bool) {
 	binary.BigEndian.PutUint32(b[LogBlockEnd:], LogChecksum(b))
 }
 
-// LogNumber returns the number of the block that contains an LSN.
+// LogNumber returns the number of the block that contains an LSN. Numbers run from 1 to 2^30.
 func LogNumber(lsn uint64) uint32 { return uint32(lsn/LogBlock)&numberMask + 1 }
 
 // LogChecksum computes the checksum in a block's last 4 bytes. Each byte is added once as it is and once shifted by

@@ -84,9 +84,17 @@ func (l *Log) read() (err error) {
 	if !found {
 		return fmt.Errorf("%w: it has no checkpoint", ErrDamaged)
 	}
-	if l.checkpoint.Offset >= int64(len(l.files))*l.fileBytes {
-		return fmt.Errorf("%w: its checkpoint is beyond %s", ErrDamaged, fileName(len(l.files)-1))
+	err = fmt.Errorf("%w: its checkpoint is beyond %s", ErrDamaged, fileName(len(l.files)-1))
+	for ; l.checkpoint.Offset < int64(len(l.files))*l.fileBytes; l.checkpoint.Offset += page.CheckpointWrap {
+		if err = l.moveToCheckpoint(); !errors.Is(err, ErrDamaged) {
+			break
+		}
 	}
+	return err
+}
+
+// moveToCheckpoint makes the checkpoint the end of the log, and reads its block.
+func (l *Log) moveToCheckpoint() error {
 	if at := int64(l.checkpoint.LSN % page.LogBlock); at < page.LogBlockStart || at > page.LogBlockEnd ||
 		at != l.checkpoint.Offset%page.LogBlock || l.checkpoint.Offset%l.fileBytes < page.LogHead {
 		return fmt.Errorf("%w: its checkpoint does not point to a record", ErrDamaged)
@@ -95,7 +103,7 @@ func (l *Log) read() (err error) {
 	l.end.Store(l.lsn)
 	l.checkpointed.Store(l.lsn)
 	file, at := l.locate(l.lsn)
-	if _, err = file.ReadAt(l.block[:], at); err != nil {
+	if _, err := file.ReadAt(l.block[:], at); err != nil {
 		return err
 	}
 	h, ok := page.ParseLogBlock(l.block[:])

@@ -12,17 +12,7 @@ import (
 // TestFullLastBlock checks that a checkpoint can point to the empty block after a full last block, even if a crash
 // lost that empty block.
 func TestFullLastBlock(t *testing.T) {
-	m, err := dio.Folder(t.TempDir())
-	if err == nil {
-		err = Create(m, Size{}, page.FirstLSN)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	l, err := Open(m)
-	if err != nil {
-		t.Fatal(err)
-	}
+	m, l := newLog(t, page.FirstLSN)
 	const head = 8 // a record header and the group's end marker
 	var g Group
 	g.Write(0, 1, 100, make([]byte, page.LogBlockEnd-int(l.LSN()%page.LogBlock)-head))
@@ -49,4 +39,67 @@ func TestFullLastBlock(t *testing.T) {
 	if records != 1 {
 		t.Errorf("%d records", records)
 	}
+}
+
+// checkRecovery writes groups, and checks that recovery finds the rest of them from a checkpoint after each one.
+func checkRecovery(t *testing.T, folder dio.FS, l *Log) {
+	t.Helper()
+	var ends []uint64
+	for range 8 {
+		var g Group
+		g.Write(0, 1, 100, make([]byte, 300))
+		end, err := l.Append(&g, new(atomic.Uint64))
+		if err != nil {
+			t.Fatal(err)
+		}
+		ends = append(ends, end)
+	}
+	for i, from := range ends {
+		err := errors.Join(l.CheckpointAt(from), l.Close())
+		if err == nil {
+			l, err = Open(folder)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		records, want := 0, len(ends)-1-i
+		if err = l.Replay(func(*Record) error { records++; return nil }); err != nil || records != want {
+			t.Fatalf("%d records after LSN %d, want %d: %v", records, from, want, err)
+		}
+	}
+	l.Close()
+}
+
+func newLog(t *testing.T, lsn uint64) (dio.FS, *Log) {
+	t.Helper()
+	folder, err := dio.Folder(t.TempDir())
+	if err == nil {
+		err = Create(folder, Size{}, lsn)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	l, err := Open(folder)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return folder, l
+}
+
+// Block numbers run from 1 to 2^30, and start again after each 512 GiB.
+func TestBlockNumbersWrap(t *testing.T) {
+	folder, l := newLog(t, 512<<30-3*page.LogBlock+page.LogBlockStart)
+	checkRecovery(t, folder, l)
+}
+
+// Percona Server and MariaDB allow logs of more than 4 GiB.
+func TestCheckpointBeyond4GiB(t *testing.T) {
+	folder, l := newLog(t, page.FirstLSN)
+	l.fileBytes, l.origin.Offset = 3<<30, 5<<30+page.LogBlockStart
+	for _, f := range l.files {
+		if err := f.Truncate(l.fileBytes); err != nil { // the files are sparse
+			t.Fatal(err)
+		}
+	}
+	checkRecovery(t, folder, l)
 }

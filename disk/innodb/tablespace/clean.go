@@ -75,25 +75,26 @@ func readCheckpoint(folder dio.FS) (newest page.Checkpoint, err error) {
 
 // hasRedoAfter reports whether redo records follow a checkpoint.
 func hasRedoAfter(folder dio.FS, c page.Checkpoint) (bool, error) {
-	offset := c.Offset / page.LogBlock * page.LogBlock
-	for i := 0; ; i++ {
+	offset, block := c.Offset/page.LogBlock*page.LogBlock, make([]byte, page.LogBlock)
+	for i, hasRead := 0, false; ; i++ {
 		f, err := folder.Open(fmt.Sprintf("ib_logfile%d", i), dio.ReadOnly)
-		if err != nil {
+		if hasRead && errors.Is(err, fs.ErrNotExist) {
+			return false, nil
+		} else if err != nil {
 			return false, err
 		}
 		size, err := f.Size()
-		if err == nil && offset >= size {
-			offset -= size
-			f.Close()
-			continue
-		}
-		block := make([]byte, page.LogBlock)
-		if err == nil {
+		for ; err == nil && offset < size; offset, hasRead = offset+page.CheckpointWrap, true {
 			_, err = f.ReadAt(block, offset)
+			if head, ok := page.ParseLogBlock(block); err == nil && ok && head.Number == page.LogNumber(c.LSN) {
+				f.Close()
+				return head.Length > int(c.LSN%page.LogBlock), nil
+			}
 		}
-		f.Close()
-		head, ok := page.ParseLogBlock(block)
-		return ok && head.Number == page.LogNumber(c.LSN) && head.Length > int(c.LSN%page.LogBlock), err
+		if f.Close(); err != nil {
+			return false, err
+		}
+		offset -= size
 	}
 }
 
