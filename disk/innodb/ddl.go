@@ -173,8 +173,12 @@ func (e *Engine) createFile(name string, flags, pages uint32) (*tablespace.Space
 	if err != nil {
 		return nil, err
 	}
-	id := max(page.ParseDictionary(head.Data).MaxSpace, e.spaceIDAtOpen) + 1
-	s, err := tablespace.Create(e.pool, e.disk, name, page.SpaceHeader{Space: id, Pages: pages, Flags: flags}, e.store.log.LSN())
+	const spaceIDMax = 0xffffffef // MySQL reserves the higher ones for its logs
+	last := max(page.ParseDictionary(head.Data).MaxSpace, e.spaceIDAtOpen)
+	if last >= spaceIDMax {
+		return nil, errors.New("InnoDB's tablespace IDs are used up; dump the tables and load them into a new data directory")
+	}
+	s, err := tablespace.Create(e.pool, e.disk, name, page.SpaceHeader{Space: last + 1, Pages: pages, Flags: flags}, e.store.log.LSN())
 	if err != nil {
 		return nil, err
 	}

@@ -119,3 +119,11 @@ func TestFreePagesOfCompressedTable(t *testing.T) {
 		t.Errorf("page %d must be the last one in use", last)
 	}
 }
+
+func TestSpaceIDsDoNotWrap(t *testing.T) {
+	g := newRig(t)
+	g.e.spaceIDAtOpen = 1<<32 - 1
+	if s, err := g.e.createFile("d/late.ibd", 0, firstRootPage+1); err == nil {
+		t.Errorf("a new table has the space ID %d", s.ID)
+	}
+}
