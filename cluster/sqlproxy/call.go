@@ -150,7 +150,7 @@ func (f *Front) exchange(ctx context.Context, node route.NodeID, q *call) (*stre
 
 // open opens a session on a node, which may be this one. The callback `abort` closes the client's connection.
 func (f *Front) open(ctx context.Context, node route.NodeID, q *call, abort func()) (*attachment, error) {
-	attached := &attachment{node: node, shard: q.Shard, statements: map[uint32]bool{}}
+	attached := &attachment{node: node, shard: q.Shard, statements: map[uint64]bool{}}
 	if node == f.config.Self {
 		h, err := f.host(ctx, node, q, abort)
 		if err != nil {

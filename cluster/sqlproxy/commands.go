@@ -107,7 +107,7 @@ func (d startedStream) Start(acknowledged func(disk.LogPosition)) <-chan struct{
 // executed there.
 type statement struct {
 	session    *session
-	id         uint32
+	id         uint64
 	image      []byte
 	word       word
 	parameters int

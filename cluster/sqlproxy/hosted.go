@@ -70,7 +70,7 @@ type hosted struct {
 	mu         sync.Mutex // held during a command
 	session    backend    // nil once the session is closed
 	route      *sql.Route
-	statements map[uint32]mysql.Statement
+	statements map[uint64]mysql.Statement
 	unexclude  func() // not nil for the console's session
 
 	request    *request
@@ -88,7 +88,7 @@ func (f *Front) host(ctx context.Context, from route.NodeID, q *call, abort func
 	if err != nil {
 		return nil, err
 	}
-	h := &hosted{front: f, replica: l, key: hostedKey{q.Shard, q.Client.ID}, from: from, serial: q.Serial, client: q.Client, abort: abort, statements: map[uint32]mysql.Statement{}}
+	h := &hosted{front: f, replica: l, key: hostedKey{q.Shard, q.Client.ID}, from: from, serial: q.Serial, client: q.Client, abort: abort, statements: map[uint64]mysql.Statement{}}
 	c := &h.client
 	if from != f.config.Self {
 		c.HasLeft = h.clientLeft.Load

@@ -40,7 +40,7 @@ type request struct {
 	op          operation
 	text        []byte // SQL, or the name of a database or a table
 	data        []byte // the session's image, or the image of a statement that is not yet prepared on this link; for opFields, the pattern
-	statement   uint32
+	statement   uint64
 	parameters  []values.Value
 	transaction sql.TransactionState // for opImport
 
@@ -113,7 +113,7 @@ type link interface {
 }
 
 func appendRequest(dst []byte, q *request) []byte {
-	dst = varbin.AppendUints(dst, uint64(q.op), uint64(q.statement), uint64(q.transaction), q.received, q.sent)
+	dst = varbin.AppendUints(dst, uint64(q.op), q.statement, uint64(q.transaction), q.received, q.sent)
 	dst = varbin.AppendFlags(dst, q.multiStatements, q.mayWrite, q.console, q.aborted, q.rowCount.zero, q.rowCount.negative)
 	dst = appendValues(varbin.AppendBytes(varbin.AppendBytes(dst, q.text), q.data), q.parameters)
 	switch q.op {
@@ -132,7 +132,7 @@ func appendRequest(dst []byte, q *request) []byte {
 }
 
 func decodeRequest(r *varbin.Reader, q *request) {
-	q.op, q.statement, q.transaction, q.received, q.sent = operation(r.Uint()), uint32(r.Uint()), sql.TransactionState(r.Uint()), r.Uint(), r.Uint()
+	q.op, q.statement, q.transaction, q.received, q.sent = operation(r.Uint()), r.Uint(), sql.TransactionState(r.Uint()), r.Uint(), r.Uint()
 	r.Flags(&q.multiStatements, &q.mayWrite, &q.console, &q.aborted, &q.rowCount.zero, &q.rowCount.negative)
 	q.text, q.data = r.Bytes(), r.Bytes()
 	q.parameters = decodeValues(r, q.parameters)

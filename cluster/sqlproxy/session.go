@@ -56,7 +56,7 @@ type session struct {
 
 	request        request
 	relay          relay
-	lastStatement  uint32
+	lastStatement  uint64
 	received, sent uint64         // byte counts that have not been reported yet
 	rowCount       rowCountChange // not yet part of the image
 }
@@ -68,7 +68,7 @@ type attachment struct {
 	shard       int
 	term        uint64 // the leader's term; 0 on the read port
 	serial      serial // 0 on this node, and on a node of 1.0.0-rc1
-	statements  map[uint32]bool
+	statements  map[uint64]bool
 	requests    atomic.Uint64
 	interrupted atomic.Bool // the link was interrupted because the node is shutting down
 }

@@ -3,6 +3,7 @@ package sqlproxy
 import (
 	"fmt"
 	"io"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -23,6 +24,7 @@ func TestOneShard(t *testing.T) {
 		CREATE PROCEDURE shop.two() BEGIN SELECT 1; SELECT 2; END`)
 	for name, test := range map[string]func(*testing.T, *testCluster, *client){
 		"results": testResults, "idle": testIdleSession, "transaction": testLostTransaction, "pinned": testPinned, "kill": testKill,
+		"statement IDs": testStatementIDs,
 	} {
 		for _, node := range []route.NodeID{1, 3} {
 			t.Run(fmt.Sprint(name, "/through node ", node), func(t *testing.T) {
@@ -133,6 +135,18 @@ func TestIdlePinnedClientIsDisconnected(t *testing.T) {
 	c.elect(sql.HomeShard, 2)
 	observer.await("SELECT COUNT(*) FROM information_schema.processlist WHERE id = "+id, "0")
 	pinned.expect("SELECT 1 -> closed")
+}
+
+// A statement that stays open keeps its meaning while 2^32 others come and go.
+func testStatementIDs(_ *testing.T, c *testCluster, conn *client) {
+	old := conn.prepare("SELECT 'old'")
+	id, _ := strconv.ParseUint(conn.query("SELECT CONNECTION_ID()"), 10, 64)
+	f := c.fronts[id/idsPerNode]
+	f.mu.Lock()
+	f.sessions[id].lastStatement += 1<<32 - 1
+	f.mu.Unlock()
+	conn.expectPrepared(conn.prepare("SELECT 'new'"), "new")
+	conn.expectPrepared(old, "old")
 }
 
 func testKill(t *testing.T, c *testCluster, conn *client) {

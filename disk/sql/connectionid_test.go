@@ -12,3 +12,14 @@ func TestInternalIDsSkipLiveSessionsAfterTheWrap(t *testing.T) {
 		}
 	}
 }
+
+// A client cancels a statement with the ID from its handshake, which has 32 bits.
+func TestConnectionIDsFitTheHandshake(t *testing.T) {
+	s := &Server{sessions: map[uint64]*Session{1: nil}}
+	s.lastConnectionID.Store(1<<31 - 2)
+	for _, want := range []uint64{1<<31 - 1, 2} {
+		if got := s.NextID(); got != want {
+			t.Errorf("got the ID %d, want %d", got, want)
+		}
+	}
+}

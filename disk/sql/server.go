@@ -153,14 +153,18 @@ func (s *Server) Close() error {
 	return errors.Join(err, s.tables.Close())
 }
 
-// NextID allocates a connection ID. In a cluster the IDs wrap around, and those of live sessions are skipped.
+// NextID allocates a connection ID. The IDs wrap around, and those of live sessions are skipped.
 func (s *Server) NextID() uint64 {
+	highest := uint64(1<<31 - 1) // the handshake and the binary log have 32 bits, which some clients read as signed
+	if s.clustered.Load() {
+		highest = InternalIDMax
+	}
 	for {
 		id := s.lastConnectionID.Add(1)
-		if !s.clustered.Load() || id <= InternalIDMax {
+		if id <= highest {
 			return id
 		}
-		id = (id-1)%InternalIDMax + 1
+		id = (id-1)%highest + 1
 		s.mu.Lock()
 		_, inUse := s.sessions[id]
 		s.mu.Unlock()
@@ -170,7 +174,7 @@ func (s *Server) NextID() uint64 {
 	}
 }
 
-// LastID returns the most recently allocated connection ID.
+// LastID returns the most recently allocated connection ID, as if the IDs did not wrap.
 func (s *Server) LastID() uint64 { return s.lastConnectionID.Load() }
 
 // Connect starts a session for a client. hangUp closes its connection.

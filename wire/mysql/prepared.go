@@ -33,6 +33,9 @@ const unsignedFlag = 0x80
 
 func (c *conn) prepare(p []byte) error {
 	c.prepared++ // a failed statement uses up an ID too
+	for c.prepared == 0 || c.statements[c.prepared] != nil {
+		c.prepared++ // the IDs have wrapped
+	}
 	s, err := c.session.Prepare(p)
 	if err != nil {
 		return err

@@ -20,3 +20,11 @@ func TestRefusedExecutionKeepsItsTypes(t *testing.T) {
 		t.Errorf("the next execution has the value %q", s.values[0].Text(nil))
 	}
 }
+
+func TestStatementIDsSkipOpenStatementsAfterTheWrap(t *testing.T) {
+	open := &statement{}
+	c := &conn{session: &session{}, statements: map[uint32]*statement{1: open}, prepared: 1<<32 - 1}
+	if err := c.prepare([]byte("DO 1")); err != nil || c.prepared != 2 || c.statements[1] != open {
+		t.Errorf("the new statement has the ID %d: %v", c.prepared, err)
+	}
+}
