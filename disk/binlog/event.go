@@ -140,6 +140,16 @@ func ParseHeader(b []byte) (Header, error) {
 	return h, nil
 }
 
+// EndAfter returns h.End as an offset in the file, given the end of an earlier event. The two differ once a large
+// transaction has taken the file past 4 GiB.
+func (h Header) EndAfter(previous uint64) uint64 {
+	wrapsHere := previous >= 1<<31 && h.End < h.Size+checksumSize
+	if h.Type != FormatEvent && (wrapsHere || previous >= 1<<32) {
+		return previous + uint64(h.End-uint32(previous))
+	}
+	return uint64(h.End)
+}
+
 // SetEnd sets an event's end position.
 func SetEnd(event []byte, end uint32) { binary.LittleEndian.PutUint32(event[endOffset:], end) }
 

@@ -125,7 +125,7 @@ func (a *Applier) Apply(event []byte) error {
 		return err
 	}
 	if h.End != 0 && h.Type != binlog.RotateEvent {
-		a.next.Offset = uint64(h.End)
+		a.next.Offset = h.EndAfter(a.next.Offset)
 	}
 	switch h.Type {
 	case binlog.FormatEvent:

@@ -232,8 +232,9 @@ func (s *Slave) checkpoint() error {
 	return s.clearPosition()
 }
 
-// load reads the files at the start of the server. It does nothing if the server is not a slave.
-func (s *Slave) load() error {
+// load reads the files at the start of the server. It does nothing if the server is not a slave. `isShared`
+// means that master.info comes from a cluster's log, so that any relay log is a leftover of an earlier term.
+func (s *Slave) load(isShared bool) error {
 	lines, err := s.readInfo(s.options.MasterInfo)
 	if err == nil && lines != nil {
 		err = s.master.parse(lines)
@@ -267,7 +268,7 @@ func (s *Slave) load() error {
 			s.options.Log.Warn("[mysql] the slave did not stop cleanly; it will fetch the relay log again", "file", s.applied.master.File, "position", stored.Offset)
 		}
 		return s.discardRelayLog()
-	case lines == nil && s.relay.hasMasterEvents():
+	case lines == nil && !isShared && s.relay.mayHaveMasterEvents():
 		return fmt.Errorf("%s is missing, so it is unknown which events of the relay log were applied; check the option relay-log-info-file", s.options.RelayInfo)
 	case lines == nil: // as after a restore without relay-log.info
 		s.applied.master.LogPosition = s.master.received

@@ -157,6 +157,10 @@ func (d *dump) request(m Master) error {
 	if d.autoPosition {
 		return d.requestByGTIDs()
 	}
+	if d.position.Offset >= 1<<32 {
+		return fatalError{errno.New(errno.SlaveFatalError, fmt.Sprintf("the master cannot be asked for %s:%d, which is beyond 4 GiB; "+
+			"use CHANGE MASTER to continue at the first group that has not been applied", d.position.File, d.position.Offset))}
+	}
 	p := binary.LittleEndian.AppendUint32([]byte{comBinlogDump}, uint32(d.position.Offset))
 	p = binary.LittleEndian.AppendUint32(append(p, 0, 0), uint32(v.Number("server_id")))
 	return d.conn.Send(append(p, d.position.File...))

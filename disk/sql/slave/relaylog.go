@@ -89,22 +89,26 @@ func (r *relayLog) checkPosition(p disk.LogPosition) error {
 	return err
 }
 
-// hasMasterEvents reports whether the files hold a readable event that was received from the master.
-func (r *relayLog) hasMasterEvents() bool {
+// isOwn reports whether an event describes the relay log itself. MySQL does not flag its stop event.
+func (r *relayLog) isOwn(h binlog.Header) bool {
+	return h.Flags&binlog.FlagRelayLog != 0 || h.Type == binlog.StopEvent && h.ServerID == uint32(r.variables.Number("server_id"))
+}
+
+// mayHaveMasterEvents reports whether the files hold an event that was received from the master, or cannot be read.
+func (r *relayLog) mayHaveMasterEvents() bool {
 	reader, err := r.files.NewReader("", firstOffset)
-	if err != nil {
-		return false
+	if err == nil {
+		defer reader.Close()
 	}
-	defer reader.Close()
 	for err == nil {
 		var event []byte
 		if event, err = reader.Next(); errors.Is(err, io.EOF) {
 			err = reader.NextFile()
-		} else if h, invalid := binlog.ParseHeader(event); invalid == nil && h.Flags&binlog.FlagRelayLog == 0 {
+		} else if h, invalid := binlog.ParseHeader(event); invalid != nil || !r.isOwn(h) {
 			return true
 		}
 	}
-	return false
+	return !errors.Is(err, logfiles.ErrNotInIndex)
 }
 
 // masterPosition returns the position in the master's log that corresponds to one in the relay log. ok is false if no
@@ -123,12 +127,12 @@ func (r *relayLog) masterPosition(target disk.LogPosition, known progress) (at d
 		var event []byte
 		if event, err = reader.Next(); errors.Is(err, io.EOF) {
 			err = reader.NextFile()
-		} else if h, invalid := binlog.ParseHeader(event); invalid != nil || h.Flags&binlog.FlagRelayLog != 0 {
+		} else if h, invalid := binlog.ParseHeader(event); invalid != nil || r.isOwn(h) {
 			err = cmp.Or(err, invalid)
 		} else if h.Type == binlog.RotateEvent {
 			at.File, at.Offset, err = binlog.ParseRotate(event)
 		} else if h.End != 0 {
-			at.Offset = uint64(h.End)
+			at.Offset = h.EndAfter(at.Offset)
 		}
 	}
 	return at, err == nil && at.File != ""
@@ -137,7 +141,9 @@ func (r *relayLog) masterPosition(target disk.LogPosition, known progress) (at d
 // matches reports whether the events confirm the positions in both info files. This tells a relay log that was moved from
 // an outdated one with the same file names. The log must have a file.
 func (r *relayLog) matches(applied progress, received disk.LogPosition) bool {
-	at, ok := r.masterPosition(applied.relay, progress{})
+	start := progress{relay: disk.LogPosition{File: r.files.Names()[0], Offset: firstOffset}}
+	start.master.File = applied.master.File // the rotate event that names this file may have been purged
+	at, ok := r.masterPosition(applied.relay, start)
 	last, err := r.files.Last()
 	if !ok || at != applied.master.LogPosition || err != nil {
 		return false

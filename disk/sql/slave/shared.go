@@ -39,7 +39,7 @@ func (s *Slave) Resume(stored []byte, save func(state []byte) error) error {
 		err = s.writeInfo(s.options.MasterInfo, string(state.MasterInfo))
 	}
 	if s.damage = err; err == nil {
-		s.damage = s.load()
+		s.damage = s.load(stored != nil)
 	}
 	damage, configured := s.damage, s.master.Host != ""
 	if damage == nil && configured && stored == nil {

@@ -93,4 +93,11 @@ func TestAdoptionWithoutRelayInfoSkipsNothing(t *testing.T) {
 	if len(log.positions) > 0 {
 		t.Errorf("the cluster stored %v as applied", log.positions)
 	}
+
+	// With a shared state, the relay log is a leftover of an earlier term, and says nothing about the position.
+	s.Suspend()
+	state, _ := json.Marshal(struct{ MasterInfo []byte }{readFile(t, files, "master.info")})
+	if err := s.Resume(state, log.save); err != nil || len(log.positions) == 0 {
+		t.Errorf("a new leader did not resume: %v", err)
+	}
 }

@@ -130,7 +130,7 @@ func Open(o Options) *Slave {
 		s.closed = true
 		return s
 	}
-	if s.damage = s.load(); s.damage != nil {
+	if s.damage = s.load(false); s.damage != nil {
 		o.Log.Error("[mysql] the slave's files cannot be read; repair them and restart, or use RESET SLAVE and CHANGE MASTER", "error", s.damage)
 	}
 	return s

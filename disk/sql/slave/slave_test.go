@@ -196,28 +196,42 @@ func TestRelayLogIsKeptUnderAnotherPath(t *testing.T) {
 	for _, c := range []struct {
 		name, option, inIndex, inInfo string
 		isOutdated                    bool // the log does not end at the position in master.info
+		isPurged                      bool // the event that names the master's file is gone
+		hasStop                       bool // the log ends as MySQL leaves it
 	}{
 		{name: "moved, with an edited index", option: "/new/relay", inIndex: "/new/", inInfo: "/old/"},
 		{name: "outdated", option: "/new/relay", inIndex: "/new/", inInfo: "/old/", isOutdated: true},
+		{name: "moved after a purge", option: "/new/relay", inIndex: "/new/", inInfo: "/old/", isPurged: true},
+		{name: "moved from MySQL", option: "/new/relay", inIndex: "/new/", inInfo: "/old/", hasStop: true},
 		{name: "absolute in the info file only", inIndex: "./", inInfo: "/data/"},
 		{name: "written on Windows", inIndex: `.\`, inInfo: `.\`},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			log, files := newMasterLog(20, 1000), diotest.New()
+			log, files := newMasterLog(100, 1000), diotest.New()
+			if c.isPurged {
+				log.logSettings = []string{"max_relay_log_size", "4096"}
+			}
 			n, err := openNode(t, files, log)
 			if err != nil {
 				t.Fatal(err)
 			}
-			n.run("CHANGE MASTER TO MASTER_HOST='master'; START SLAVE UNTIL MASTER_LOG_FILE='%s', MASTER_LOG_POS=%d", logName, log.offsets[5+5*10])
+			applied := log.offsets[5+5*90]
+			n.run("CHANGE MASTER TO MASTER_HOST='master'; START SLAVE UNTIL MASTER_LOG_FILE='%s', MASTER_LOG_POS=%d", logName, applied)
 			testenv.Await(t, "the UNTIL position", func() bool { return !n.slave.Running().SQL })
 			n.awaitReceived()
+			relay := n.slave.RelayFiles()
+			if n.run("STOP SLAVE"); c.hasStop {
+				if err := relay.Write(binlog.AppendStop(nil, binlog.Header{ServerID: 2, End: uint32(relay.Written()) + binlog.HeaderSize})); err != nil {
+					t.Fatal(err)
+				}
+			}
 			n.close()
 			replaceIn(t, files, "relay.index", "./", c.inIndex)
 			replaceIn(t, files, "relay-log.info", "./", c.inInfo)
 			want, start := log.end, "START SLAVE SQL_THREAD"
 			if c.isOutdated {
 				replaceIn(t, files, "master.info", fmt.Sprint(log.end), fmt.Sprint(log.end+1))
-				want, start = log.offsets[5+5*10], "START SLAVE"
+				want, start = applied, "START SLAVE"
 			}
 
 			log.adjust = func(o *slave.Options) { o.RelayLog = c.option }
@@ -233,20 +247,77 @@ func TestRelayLogIsKeptUnderAnotherPath(t *testing.T) {
 	}
 }
 
-func replaceIn(t *testing.T, files dio.FS, name, old, replacement string) {
+func readFile(t *testing.T, files dio.FS, name string) []byte {
 	t.Helper()
-	f, err := files.Open(name, dio.Create)
+	f, err := files.Open(name, dio.ReadOnly)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer f.Close()
 	text, err := io.ReadAll(io.NewSectionReader(f, 0, 1<<20))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return text
+}
+
+func replaceIn(t *testing.T, files dio.FS, name, old, replacement string) {
+	t.Helper()
+	text := strings.ReplaceAll(string(readFile(t, files, name)), old, replacement)
+	f, err := files.Open(name, dio.Create)
 	if err == nil { // no replacement is shorter
-		_, err = f.WriteAt([]byte(strings.ReplaceAll(string(text), old, replacement)), 0)
+		defer f.Close()
+		_, err = f.WriteAt([]byte(text), 0)
 	}
 	if err != nil {
 		t.Fatal(err)
 	}
+}
+
+func TestUnreadableRelayLogSkipsNothing(t *testing.T) {
+	log, files := newMasterLog(20, 1000), diotest.New()
+	n, err := openNode(t, files, log)
+	if err != nil {
+		t.Fatal(err)
+	}
+	n.run("CHANGE MASTER TO MASTER_HOST='master'; START SLAVE IO_THREAD")
+	n.awaitReceived()
+	first := n.slave.RelayFiles().Names()[0]
+	n.close()
+	if err := cmp.Or(files.Remove(first), files.Remove("relay-log.info")); err != nil {
+		t.Fatal(err)
+	}
+	n = newNode(t, files, log)
+	if got := n.run("START SLAVE"); !strings.Contains(got, "Could not initialize master info") {
+		t.Errorf("START SLAVE without the applied position: %s", got)
+	}
+	n.run("RESET SLAVE; CHANGE MASTER TO MASTER_HOST='master'; START SLAVE")
+	if err := n.catchUp(); err != nil {
+		t.Error(err)
+	}
+}
+
+// A large transaction takes the master's file past 4 GiB, where the positions in events and in dump requests wrap.
+func TestMasterFileBeyond4GiB(t *testing.T) {
+	log := newMasterLog(20, 1000)
+	shift, counter := 4<<30-log.offsets[5+5*10]-1, map[uint64]int{}
+	for i, event := range log.events[1:] {
+		log.offsets[1+i] += shift
+		binlog.SetEnd(event, uint32(log.offsets[1+i])+uint32(len(event)))
+	}
+	for end, count := range log.counter {
+		counter[end+shift] = count
+	}
+	log.counter, log.end = counter, log.end+shift
+
+	n := newNode(t, diotest.New(), log)
+	n.run("CHANGE MASTER TO MASTER_HOST='master', MASTER_LOG_FILE='%s', MASTER_LOG_POS=%d; START SLAVE", logName, log.offsets[1])
+	testenv.Await(t, "the last transaction", func() bool { return uint32(n.status("Exec_Master_Log_Pos").(uint64)) == uint32(log.end) })
+	if err := n.checkTables(); err != nil {
+		t.Fatal(err)
+	}
+	n.run("STOP SLAVE; START SLAVE")
+	n.awaitError("Last_IO_Errno", 1593, 20)
 }
 
 func TestRenamedRelayInfoSkipsNothing(t *testing.T) {
