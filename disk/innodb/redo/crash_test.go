@@ -37,7 +37,7 @@ func TestRepeatedCrashes(t *testing.T) {
 		if next < synced {
 			t.Fatalf("round %d: the log ends before group %d, but %d were synced", round, next, synced)
 		}
-		for _, at := l.locate(l.LSN()); at < fileBytes-2*page.LogBlock && round%4 == 0; _, at = l.locate(l.LSN()) { // go on at the file's end
+		for _, at := l.locate(l.LSN()); at < fileBytes-2*page.LogBlock && round%8 == 0; _, at = l.locate(l.LSN()) { // go on at the file's end
 			var g Group
 			g.Write(0, 0, 0, make([]byte, min(page.Size, (fileBytes-at)/3)))
 			_, err = l.Append(&g, new(atomic.Uint64))
@@ -48,16 +48,17 @@ func TestRepeatedCrashes(t *testing.T) {
 		must(err)
 		must(l.Replay(func(*Record) error { return errors.New("the log is not empty") }))
 		synced = next
-		for i := range uint32(random.IntN(6)) {
+		sizeMax := []int{5, 30, 3000}[random.IntN(3)]
+		for i := range uint32(random.IntN(40)) {
 			const overhead = 9 // the record's header and the group's end, give or take a byte
-			size := random.IntN(3000)
-			if random.IntN(2) == 0 {
+			size := random.IntN(sizeMax)
+			if random.IntN(sizeMax) > 25 {
 				size = page.LogBlockEnd - int(l.LSN()%page.LogBlock) - overhead + random.IntN(3)*page.LogBlockData + random.IntN(5) - 2
 			}
 			var g Group
 			g.Write(0, next+i, 100, make([]byte, max(size, 1)))
 			_, err = l.Append(&g, new(atomic.Uint64))
-			if must(err); random.IntN(2) == 0 {
+			if must(err); random.IntN(4) > 0 {
 				must(l.Sync())
 				synced = next + i + 1
 			} else {
