@@ -181,6 +181,19 @@ func TestStopAt(t *testing.T) {
 	}
 }
 
+// A failed write of whole sectors splits none of them.
+func TestFailedWriteOfSectors(t *testing.T) {
+	for size, want := range map[int]int{512: 512, 1024: 512, 1536: 1024, 600: 300} {
+		disk := diotest.New()
+		f := open(t, disk, "a", dio.New)
+		disk.StopAt(1)
+		wantIs(t, second(f.WriteAt(make([]byte, size), 0)), diotest.ErrStopped)
+		if got := len(read(t, disk.Crash(diotest.Tears(1)[2]), "a")); got != want {
+			t.Errorf("%d of %d bytes are stored, wanted %d", got, size, want)
+		}
+	}
+}
+
 // A process that has died writes no more.
 func TestStoppedWritesNothing(t *testing.T) {
 	disk := diotest.New()

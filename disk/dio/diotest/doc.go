@@ -29,7 +29,7 @@
 //  1. A file's durable bytes are those that Sync has covered. Pending changes are kept separately,
 //     in order.
 //  2. If the Before hook returns an error, the call has no effect, except that a write stores half of its bytes and a
-//     Sync behaves as described above.
+//     Sync behaves as described above. For a write of whole sectors, that half is rounded up to whole sectors.
 //  3. A call that finds the disk full has no effect, except that Allocate extends the file by as many whole blocks as
 //     fit and leaves no free space.
 package diotest

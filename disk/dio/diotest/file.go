@@ -118,7 +118,7 @@ func (f *file) WriteVec(buffers [][]byte, offset int64) (n int, err error) {
 		p = append(p, b...)
 	}
 	if broken {
-		p = p[:len(p)/2]
+		p = p[:storedOnFailure(len(p), offset)]
 	}
 	if len(p) == 0 || f.closed || f.fs.dead() {
 		return 0, err
@@ -131,6 +131,16 @@ func (f *file) WriteVec(buffers [][]byte, offset int64) (n int, err error) {
 		return 0, err
 	}
 	return len(p), nil
+}
+
+// storedOnFailure returns how many bytes a failed write stores. Redo logs rewrite their last sector in place, and rely on
+// the kernel and the disk not to split it.
+func storedOnFailure(size int, offset int64) int {
+	const sector = 512
+	if size%sector == 0 && offset%sector == 0 {
+		return (size/sector + 1) / 2 * sector
+	}
+	return size / 2
 }
 
 func total(buffers [][]byte) (n int) {

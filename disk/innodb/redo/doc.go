@@ -23,4 +23,7 @@
 //
 // Only the record types that this package writes can be replayed. A log that MySQL left after a crash
 // yields ErrForeign.
+//
+// As in MySQL, the last block is rewritten in place, so a write must not split its 512 bytes. Replay takes a last block
+// with a wrong checksum for the end of the log, even if the block held synced groups.
 package redo

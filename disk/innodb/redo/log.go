@@ -308,9 +308,6 @@ func (l *Log) Flush() error {
 	for at := 0; at < len(blocks); at += page.LogBlock {
 		page.FinishLogBlock(blocks[at:at+page.LogBlock], start+uint64(at), checkpoint, at == 0)
 	}
-	if len(blocks)/page.LogBlock%2 != 0 { // pad the write, so that its midpoint falls on a block boundary
-		blocks = append(blocks, make([]byte, page.LogBlock)...)
-	}
 	l.spare = blocks
 	l.Writes.Add(1)
 	l.Bytes.Add(uint64(len(blocks)))

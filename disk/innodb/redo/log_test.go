@@ -2,10 +2,12 @@ package redo
 
 import (
 	"errors"
+	"slices"
 	"sync/atomic"
 	"testing"
 
 	"github.com/pandabeardb/panda/disk/dio"
+	"github.com/pandabeardb/panda/disk/dio/diotest"
 	"github.com/pandabeardb/panda/disk/innodb/page"
 )
 
@@ -38,6 +40,44 @@ func TestFullLastBlock(t *testing.T) {
 	}
 	if records != 1 {
 		t.Errorf("%d records", records)
+	}
+}
+
+// A write begins with the block that holds the last synced groups. Its failure must not destroy them, even at the end of
+// a file, where the write is split.
+func TestFailedWriteKeepsSyncedGroups(t *testing.T) {
+	const fileBytes = 1 << 20
+	for _, size := range []int{10, page.LogBlock, 2 * page.LogBlock} {
+		for call := 1; call <= 2; call++ {
+			m := diotest.New()
+			if err := Create(m, Size{FileBytes: fileBytes}, page.FirstLSN); err != nil {
+				t.Fatal(err)
+			}
+			l, _, err := recoverLog(m)
+			if err != nil {
+				t.Fatal(err)
+			}
+			for _, at := l.locate(l.LSN()); at < fileBytes-page.LogBlock; _, at = l.locate(l.LSN()) {
+				commitGroup(t, l, int(min(page.Size/2, (fileBytes-at)/5)))
+			}
+			if err = l.Checkpoint(); err != nil {
+				t.Fatal(err)
+			}
+			synced := commitGroup(t, l, 10)
+			var g Group
+			g.Write(0, 1, 100, make([]byte, size))
+			if _, err = l.Append(&g, new(atomic.Uint64)); err != nil {
+				t.Fatal(err)
+			}
+			m.StopAt(call)
+			if err = l.Sync(); !errors.Is(err, diotest.ErrStopped) {
+				t.Fatal(err)
+			}
+			_, records, err := recoverLog(m.Crash(diotest.Tears(1)[2])) // keeps all writes
+			if err != nil || !slices.Contains(records, synced) {
+				t.Errorf("%d bytes, stopped at call %d: the synced group is not among %d records: %v", size, call, len(records), err)
+			}
+		}
 	}
 }
 

@@ -82,7 +82,7 @@ func (l *Log) Replay(do func(*Record) error) error {
 	page.SetFirstGroup(l.block[:], int(end%page.LogBlock))
 	if write {
 		page.FinishLogBlock(l.block[:], end, l.checkpoint.Number+1, true)
-		if err := l.writeBlocks(end/page.LogBlock*page.LogBlock, append(l.block[:], make([]byte, page.LogBlock)...)); err != nil {
+		if err := l.writeBlocks(end/page.LogBlock*page.LogBlock, l.block[:]); err != nil {
 			return err
 		}
 	}
