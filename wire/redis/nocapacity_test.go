@@ -77,3 +77,24 @@ func TestMoveIntoFullIndexKeepsTheElement(t *testing.T) {
 		}
 	}
 }
+
+func TestFieldSurvivesAnExpiryThatCannotBeStored(t *testing.T) {
+	const hashes = 2000
+	c := dialWithoutReserve(t)
+	for i := range hashes {
+		c.must("hset", fmt.Sprint("h", i), "f", "old")
+		c.must("set", fmt.Sprint("spare", i), "v")
+	}
+	exhaust(t, c)
+	for i := range hashes {
+		key := fmt.Sprint("h", i)
+		const script = "redis.call('del', KEYS[2]) return redis.pcall('hsetex', KEYS[1], 'ex', 1000, 'fields', 1, 'f', 'new')"
+		if c.call("eval", script, "2", key, fmt.Sprint("spare", i)) != ":1\r\n" {
+			if got := c.call("hget", key, "f"); got != "$3\r\nold\r\n" {
+				t.Errorf("after the failed HSETEX, the field is %q", got)
+			}
+			return
+		}
+	}
+	t.Error("memory never ran out")
+}

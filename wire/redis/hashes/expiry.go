@@ -63,6 +63,24 @@ func (x *fieldChanges) expire(field []byte, atMS int64) (reply int64) {
 	return changed
 }
 
+// set stores a field's value and expiry time. After an error the field has its old value, or is still missing.
+func (x *fieldChanges) set(field, value []byte, atMS int64) {
+	h := x.h
+	if !h.Has(field) || x.c.Space.Over(atMS) {
+		if _, x.err = h.Update(field, value); x.err == nil && x.expire(field, atMS) == notChanged {
+			h.Delete(field) // a new field must not remain without an expiry
+		}
+		return
+	}
+	oldMS := h.ExpiresAtMS(field)
+	if x.err = h.Expire(field, atMS); x.err != nil {
+		return
+	}
+	if _, x.err = h.Update(field, value); x.err == nil || h.Expire(field, oldMS) != nil {
+		x.expired = true
+	}
+}
+
 // persist removes the expiry time of an existing field.
 func (x *fieldChanges) persist(field []byte) (reply int64) {
 	if x.h.ExpiresAtMS(field) == 0 {
@@ -220,12 +238,13 @@ func setAndExpire(c *command.Call) {
 	x := fieldChanges{c: c, h: h}
 	for i := 0; i < len(o.words) && x.err == nil; i += 2 {
 		field, value := o.words[i], o.words[i+1]
-		if !o.hasTime {
+		switch {
+		case !o.hasTime:
 			_, x.err = h.Put(field, value)
-		} else if _, x.err = h.Update(field, value); x.err == nil && o.atMS != 0 {
-			if x.expire(field, o.atMS) == notChanged {
-				h.Delete(field) // the field must not remain without an expiry
-			}
+		case o.atMS == 0:
+			_, x.err = h.Update(field, value)
+		default:
+			x.set(field, value, o.atMS)
 		}
 	}
 	c.Notify(command.ClassHash, "hset", c.Args[1])
