@@ -5,6 +5,7 @@ import (
 	"errors"
 	"math/rand/v2"
 	"slices"
+	"syscall"
 	"testing"
 
 	"github.com/pandabeardb/panda/disk"
@@ -207,5 +208,25 @@ func TestOverfilledTable(t *testing.T) {
 			}
 			s.verify()
 		}
+	}
+}
+
+// Only the .MYI file has the AUTO_INCREMENT counter, so a repair must not give up a file that may be intact.
+func TestRepairRefusesAnUnreadableIndexFile(t *testing.T) {
+	m, d := newMemoryTable(t)
+	m.Before(func(e diotest.Event) error {
+		if e.Name == d.Path+".MYI" && e.Call == "open" {
+			return syscall.EACCES
+		}
+		return nil
+	})
+	e := Open(m, Options{Write: true})
+	if _, err := e.Repair(d); !errors.Is(err, syscall.EACCES) {
+		t.Errorf("with an unreadable file: %v", err)
+	}
+	m.Before(nil)
+	must(t, m.Remove(d.Path+".MYI"))
+	if _, err := e.Repair(d); err != nil {
+		t.Errorf("with a missing file: %v", err)
 	}
 }

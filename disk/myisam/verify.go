@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"hash/maphash"
+	"syscall"
 
 	"github.com/pandabeardb/panda/disk"
 )
@@ -138,7 +139,9 @@ var ErrPacked = errors.New("a table that myisampack has compressed cannot be rep
 // unique key, it keeps the first.
 func (e *Engine) Repair(t *disk.Table) (warnings []string, err error) {
 	h, err := ReadHeader(e.disk, t.Path+".MYI")
-	if err != nil {
+	if code, ok := errors.AsType[syscall.Errno](err); ok && code != syscall.ENOENT {
+		return nil, fmt.Errorf("%w; make the file readable, or move it away to give up its AUTO_INCREMENT counter", err)
+	} else if err != nil {
 		return e.Rebuild(t)
 	}
 	if h.Options&optionCompress != 0 {
