@@ -2,6 +2,7 @@ package cli
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -173,7 +174,7 @@ func (o *clusterCommand) order(use, short string, args cobra.PositionalArgs, mak
 				return nil
 			})
 			o.afterOrder(c, order, reply)
-			o.waitIfAsked(c)
+			o.waitIfAsked(c, order.Node)
 		},
 	}
 	switch name, _, _ := strings.Cut(use, " "); name {
@@ -183,25 +184,34 @@ func (o *clusterCommand) order(use, short string, args cobra.PositionalArgs, mak
 	return c
 }
 
-func (o *clusterCommand) waitIfAsked(c *cobra.Command) {
+func (o *clusterCommand) waitIfAsked(c *cobra.Command, node route.NodeID) {
 	if o.wait && *o.code == config.ExitOK {
-		o.untilCopied(c)
+		o.untilCopied(c, node)
 	}
 }
 
 // copiesEvery is how often the progress of slot copies is polled.
 const copiesEvery = 500 * time.Millisecond
 
-// untilCopied waits until no slot is being copied, and shows the progress.
-func (o *clusterCommand) untilCopied(c *cobra.Command) {
+// untilCopied waits until no slot is being copied, and shows the progress. `node` is the node that the command
+// names, or 0 for the one that has received it.
+func (o *clusterCommand) untilCopied(c *cobra.Command, node route.NodeID) {
 	ctx, stop := signal.NotifyContext(c.Context(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	var bar *progressbar.ProgressBar
-	most, announced := 0, false
+	most, announced, wasLeaving := 0, false, false
 	for {
 		s, err := o.read(ctx)
 		if m := shardsOf(&s); m != nil {
 			s.Missing, s.Waiting = s.Missing+m.Moving, s.Waiting+m.Waiting
+		}
+		if err == nil && c.Name() == "leave" {
+			node = cmp.Or(node, s.Self)
+			phase := phaseOf(s, node)
+			if wasLeaving && (phase == "serving" || phase == "draining") { // the first status may be older than the order
+				err = fmt.Errorf("node %d stays in the cluster, because a later resume or drain has canceled its leave", node)
+			}
+			wasLeaving = wasLeaving || phase == "leaving"
 		}
 		switch {
 		case ctx.Err() != nil:
@@ -235,6 +245,16 @@ func (o *clusterCommand) untilCopied(c *cobra.Command) {
 		case <-time.After(copiesEvery):
 		}
 	}
+}
+
+// phaseOf returns a node's phase, or "" if the node is not a member.
+func phaseOf(s member.Status, id route.NodeID) string {
+	for _, n := range s.Nodes {
+		if n.ID == id {
+			return n.Phase
+		}
+	}
+	return ""
 }
 
 // isLeaving reports whether a live node is still handing over slots.

@@ -18,9 +18,13 @@ func TestClusterWaits(t *testing.T) {
 		order  []string
 		phases []string // the live node's phase, one for each request
 		says   string
+		code   int
 	}{
-		"a node joins":  {[]string{"join", "127.0.0.1:1", "token"}, []string{"serving"}, "3 copies wait for a node that is down"},
-		"a node leaves": {[]string{"leave"}, []string{"leaving", "leaving", "serving"}, "if it is permanently lost, remove it"},
+		"a node joins":        {[]string{"join", "127.0.0.1:1", "token"}, []string{"serving"}, "3 copies wait for a node that is down", 0},
+		"a node leaves":       {[]string{"leave"}, []string{"leaving", "leaving", "gone"}, "if it is permanently lost, remove it", 0},
+		"it resumes":          {[]string{"leave"}, []string{"leaving", "serving"}, "node 1 stays", 1},
+		"it is drained":       {[]string{"leave", "1"}, []string{"leaving", "draining"}, "node 1 stays", 1},
+		"another one resumes": {[]string{"leave", "3"}, []string{"leaving", "serving"}, "3 copies wait", 0},
 	} {
 		asked := 0
 		node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -28,13 +32,16 @@ func TestClusterWaits(t *testing.T) {
 				w.Write([]byte("{}"))
 				return
 			}
-			s := member.Status{Missing: 3, Waiting: 3, Nodes: []member.NodeStatus{{ID: 1, Alive: true, Phase: c.phases[min(asked, len(c.phases)-1)]}, {ID: 2}}}
+			s := member.Status{Self: 1, Missing: 3, Waiting: 3, Nodes: []member.NodeStatus{{ID: 1, Alive: true, Phase: c.phases[min(asked, len(c.phases)-1)]}, {ID: 2}}}
+			if s.Nodes[0].Phase == "gone" {
+				s.Nodes = s.Nodes[1:]
+			}
 			asked++
 			json.NewEncoder(w).Encode(s)
 		}))
 		code, _, stderr := run(t, append(append([]string{"cluster"}, c.order...), "--wait", "--at", strings.TrimPrefix(node.URL, "http://"))...)
 		node.Close()
-		if code != 0 || strings.Count(stderr, c.says) != 1 || asked != len(c.phases) {
+		if code != c.code || strings.Count(stderr, c.says) != 1 || asked != len(c.phases) {
 			t.Errorf("%s: exit code %d after %d requests: %s", name, code, asked, stderr)
 		}
 	}

@@ -57,7 +57,7 @@ func (o *clusterCommand) mysqlCommands() []*cobra.Command {
 		return &cobra.Command{
 			Use: use, Short: short, Long: long, Args: args, ValidArgsFunction: noFiles,
 			PreRunE: func(_ *cobra.Command, args []string) error { order.Name = name; return read(args) },
-			Run:     func(c *cobra.Command, _ []string) { o.orderMySQL(c, order); o.waitIfAsked(c) },
+			Run:     func(c *cobra.Command, _ []string) { o.orderMySQL(c, order); o.waitIfAsked(c, 0) },
 		}
 	}
 	enable := command(sqlcluster.OrderEnable, "enable-mysql", "Make this node serve the cluster's MySQL tables, which start as a copy of the first node's tables", enableLong, cobra.NoArgs,
