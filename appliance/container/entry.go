@@ -156,7 +156,7 @@ func (e *Entry) prepareServe(args []string) ([]string, error) {
 	if version := os.Getenv(versionVariable); version != "" {
 		args = append([]string{"--set=mysql.version=" + version}, args...)
 	}
-	if hasFiles(optionFolder) {
+	if names, err := listFiles(optionFolder); len(names) > 0 || err != nil { // reading the option file reports the error
 		args = append([]string{"--default=mysql.config=" + optionFile}, args...)
 	}
 	node := e.ReadServe(args)

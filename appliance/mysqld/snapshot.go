@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -253,15 +254,19 @@ func (m *Server) DataDir() string {
 	return dir
 }
 
-// HasUserTables reports whether there is a table or view outside of the server's own databases.
+// HasUserTables reports whether there is a table or view outside of the server's own databases. A folder that
+// cannot be listed may have one.
 func (m *Server) HasUserTables() bool {
-	schemas, _ := m.dir.SchemaNames() // a failed listing counts as empty
+	schemas, err := m.dir.SchemaNames()
 	for _, s := range schemas {
-		if tables, _ := m.dir.TablesOf(s); len(tables) > 0 && s.Schema != "mysql" && s.Schema != "performance_schema" {
+		if s.Schema == "mysql" || s.Schema == "performance_schema" {
+			continue
+		}
+		if tables, err := m.dir.TablesOf(s); len(tables) > 0 || err != nil && !errors.Is(err, fs.ErrNotExist) { // the database may just have been dropped
 			return true
 		}
 	}
-	return false
+	return err != nil
 }
 
 // statusRow is an Output that keeps the first row of a result as text.

@@ -2,6 +2,7 @@ package mysqld
 
 import (
 	"log/slog"
+	"os"
 	"strings"
 	"testing"
 )
@@ -29,4 +30,24 @@ func TestSnapshotWaitsForACopyOfTheReplica(t *testing.T) {
 		t.Fatal(err)
 	}
 	s.Close()
+}
+
+// A node gives up a directory without tables when it joins a cluster.
+func TestUnlistableDirectoryMayHaveTables(t *testing.T) {
+	m, err := open(withInitFile(t, ""), nil, slog.New(slog.DiscardHandler), func() {})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer m.Close()
+	if m.HasUserTables() {
+		t.Error("a new directory has tables")
+	}
+	dir := m.DataDir()
+	if err := os.Rename(dir, dir+".away"); err != nil {
+		t.Fatal(err)
+	}
+	defer os.Rename(dir+".away", dir)
+	if !m.HasUserTables() {
+		t.Error("a directory that cannot be listed counts as empty")
+	}
 }
