@@ -26,7 +26,6 @@ type catalog struct {
 }
 
 func (m *mtr) catalog() (*catalog, error) {
-	m.isDDL = true
 	s := m.store.engine.system
 	d, err := m.Modify(s, dictionaryPage)
 	if err != nil {

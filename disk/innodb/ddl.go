@@ -145,6 +145,13 @@ func (e *Engine) changeDictionary(do func(m *mtr, c *catalog) (func(), error)) e
 			e.foreignKeyCache.Store(nil)
 			e.mu.Lock()
 			defer e.mu.Unlock()
+			for _, k := range c.keyChanges {
+				if k.removed {
+					delete(e.foreignKeyOrder, k.id())
+				} else { // a rename removes a key and adds it again
+					e.foreignKeyOrder[k.id()] = k.created
+				}
+			}
 			if e.storedKeys != nil && !e.storedKeys.apply(c.keyChanges) {
 				e.storedKeys = nil
 			}

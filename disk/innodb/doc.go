@@ -133,7 +133,7 @@
 // With Options.Replicated, a transaction's changes must fit in memory (Options.ChangesBytes). Open returns
 // only after it has rolled back the transactions that a crash interrupted. All tables are read-only
 // while the change buffer is not empty. Only pages with the same parent are merged, so an only
-// child keeps its last record, delete-marked. The dictionary's pages are not merged.
+// child keeps its last record, delete-marked.
 //
 // Some disk access remains under store.writing. CommitPipeline.Pause and Close sync and flush under it, since they must stop
 // all changes anyway. A mini-transaction stops deferring after an I/O error or deferredReadsMax tries, and flushes pages if all

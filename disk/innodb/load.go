@@ -315,7 +315,7 @@ func (d *Load) writeRoots(m *mtr) error {
 	if err == nil {
 		err = d.words.writeCounts(m)
 	}
-	if m.isDDL = false; err == nil && d.state.clustered.fields[0].column == columnRowID {
+	if err == nil && d.state.clustered.fields[0].column == columnRowID {
 		err = m.persistRowID(encodeUint(d.rowIDBound(), 6))
 	}
 	return err

@@ -25,7 +25,7 @@ func (m *mtr) mergeIfSparse(t *btree, path []uint32, p []byte) (err error) {
 // merge moves the records of p, the last page of a path, to a sibling with the same parent, and frees p. `used` is the
 // size of the records; with 0, they are dropped. `done` is false if no such sibling has room.
 func (m *mtr) merge(t *btree, path []uint32, p []byte, used int) (done bool, err error) {
-	if len(path) < 2 || m.isDDL {
+	if len(path) < 2 {
 		return false, nil
 	}
 	no, above := path[len(path)-1], path[:len(path)-1]

@@ -13,6 +13,7 @@ import (
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/dio/diotest"
 	"github.com/pandabeardb/panda/disk/frm"
+	"github.com/pandabeardb/panda/disk/innodb/page"
 	"github.com/pandabeardb/panda/internal/testenv"
 	"github.com/pandabeardb/panda/wire/compat/mysqld"
 )
@@ -315,4 +316,52 @@ func TestScanWithoutTransactionDuringPurge(t *testing.T) {
 	for id := 0; id < count; id += step {
 		expectRows(t, c, id)
 	}
+}
+
+// TestDictionaryShrinks creates tables and drops the oldest, as sessions do with temporary tables. Table IDs only
+// grow, so the dictionary's emptied pages never get records again, and must be freed.
+func TestDictionaryShrinks(t *testing.T) {
+	const atOnce, count, columns = 6, 60, 150
+	g := newRig(t)
+	wide := *g.r.Table()
+	wide.Columns = slices.Clone(wide.Columns)
+	for i := len(wide.Columns); i < columns; i++ {
+		wide.Columns = append(wide.Columns, wide.Columns[1])
+		wide.Columns[i].Name = fmt.Sprintf("c%059d", i)
+	}
+	g.require(frm.Layout(&wide, nil))
+	table := func(n int) *disk.Table {
+		t := wide
+		t.Name, t.Path = fmt.Sprint("w", n), fmt.Sprint("d/w", n)
+		return &t
+	}
+	for n := range count + atOnce {
+		if n < count {
+			key := disk.ForeignKey{Name: fmt.Sprint("key", n), Columns: []string{"k"}, Schema: "d", Table: "t", References: []string{"id"}}
+			g.require(g.e.Create(table(n), &disk.Details{ForeignKeys: []disk.ForeignKey{key}}))
+		}
+		if n >= atOnce {
+			g.require(g.e.Drop(table(n - atOnce)))
+		}
+		tables, err := readDictionary(g.e.system)
+		if g.require(err); len(tables) != len(g.e.tables) || n < count && len(tables[table(n).Path].columns) != columns {
+			t.Fatalf("after table %d, the dictionary has lost records", n)
+		}
+	}
+	head, err := g.e.system.Get(dictionaryPage)
+	g.require(err)
+	c := systemCursor(g.e.system, systemColumns, page.ParseDictionary(head.Data).Columns)
+	head.Release()
+	defer c.Close()
+	g.require(c.begin())
+	for row, err := c.Next(); row != nil || err != nil; row, err = c.Next() {
+		g.require(err)
+	}
+	if c.pages > 2 {
+		t.Errorf("SYS_COLUMNS has %d leaves", c.pages)
+	}
+	if len(g.e.foreignKeyOrder) > 0 {
+		t.Errorf("the engine remembers %d dropped foreign keys", len(g.e.foreignKeyOrder))
+	}
+	g.e.NewChecker(func(int64) {}).CheckSystem(g.require)
 }

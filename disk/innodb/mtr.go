@@ -64,7 +64,6 @@ type mtr struct {
 	compressedTrees []btree             // see noteTree
 	freedIn         []*tablespace.Space // tablespaces in which the mtr frees leaves
 	keepsVersions   bool                // all its changes have uncommitted versions in memory, which hide them from readers
-	isDDL           bool                // the mtr merges no pages, because readers of the dictionary trees hold no latch
 }
 
 func newMtr() mtr {
@@ -155,7 +154,7 @@ func (s *store) startMtr(misses *tablespace.Misses) (*mtr, error) {
 		m.undo = undo.Writer{Pages: m.Writer, System: s.engine.system, Rollback: s.rollbackSegment}
 	}
 	m.DiffPagesMax, m.ExtentsMax, m.oldTrxIDLimit, m.oldRowIDLimit = s.diffPagesMax, s.extentsMax, s.trxIDLimit, s.rowIDLimit
-	m.committed, m.durability, m.isDDL, m.rollsBack, m.Misses = false, redoBuffered, false, 0, misses
+	m.committed, m.durability, m.rollsBack, m.Misses = false, redoBuffered, 0, misses
 	var err error
 	if m.trxID, err = m.newTrxID(); err != nil {
 		m.Drop()
