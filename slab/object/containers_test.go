@@ -430,3 +430,31 @@ func TestLongEntriesAmongShortOnes(t *testing.T) {
 		store.Close()
 	}
 }
+
+// TestGroupNumbersRunOut checks that the oldest group and consumer keep their pending entries when the stream's counter ends.
+func TestGroupNumbersRunOut(t *testing.T) {
+	s, name := newSpace(t, 16<<20), []byte("stream")
+	s.Lock(name, now)
+	defer s.Unlock()
+	x, _ := s.EditStream(name)
+	g, err := x.MakeGroup([]byte("g"), ID{}, 0)
+	must(t, err)
+	first := Consumer{Name: []byte("first")}
+	must(t, g.SaveConsumer(&first))
+	must(t, g.Deliver(first, Pending{ID: ID{1, 1}, Times: 1}))
+	g.c.stream.numbers = math.MaxUint32 - 1
+	for i := range 4 {
+		c := Consumer{Name: fmt.Append(nil, i)}
+		must(t, g.SaveConsumer(&c))
+		want(t, "pending entries of a new consumer", g.PendingCountOf(c), 0)
+	}
+	g.c.stream.numbers = math.MaxUint32 - 1
+	g.RemoveConsumer(g.Consumers()[0])
+	for i := range 4 {
+		other, err := x.MakeGroup(fmt.Append(nil, i), ID{}, 0)
+		must(t, err)
+		want(t, "pending entries of a new group", other.PendingCount(), 0)
+	}
+	want(t, "numbers in use", g.c.usesNumber(g.number) && g.c.usesNumber(first.number), true)
+	want(t, "a free number", g.c.usesNumber(0), false)
+}

@@ -3,6 +3,8 @@ package object
 import (
 	"bytes"
 	"encoding/binary"
+	"math"
+	"math/rand/v2"
 )
 
 // A stream's consumer groups are entries of its second sequence (container.side). Numbers in the keys are big-endian.
@@ -87,13 +89,39 @@ func (s *Stream) MakeGroup(name []byte, last ID, entriesRead int64) (*Group, err
 	if s.Group(name) != nil {
 		return nil, nil
 	}
-	c.stream.numbers++
-	g := &Group{c: c, name: name, number: c.stream.numbers, LastID: last, EntriesRead: entriesRead}
+	g := &Group{c: c, name: name, number: c.newNumber(), LastID: last, EntriesRead: entriesRead}
 	if err := g.Save(); err != nil {
 		return nil, err
 	}
 	c.headChanged()
 	return g, nil
+}
+
+// newNumber returns a number for a new group or consumer. Once the counter has run out, it picks a free one at random,
+// which is unlikely to be that of a group or consumer that has just been removed.
+func (c *container) newNumber() uint32 {
+	if c.stream.numbers < math.MaxUint32 {
+		c.stream.numbers++
+		return c.stream.numbers
+	}
+	for {
+		if n := rand.Uint32(); n != 0 && !c.usesNumber(n) {
+			return n
+		}
+	}
+}
+
+// usesNumber reports whether any group or consumer has the number n.
+func (c *container) usesNumber(n uint32) bool {
+	for _, kind := range []byte{keyGroup, keyConsumer} {
+		first, end := c.sideRange([]byte{kind})
+		for e := c.side.iterate(first, end-first, false); e.Next(); {
+			if binary.LittleEndian.Uint32(c.side.value(e.p)) == n {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // Groups returns all groups, sorted by name.
@@ -199,8 +227,7 @@ func (g *Group) consumerOf(p place) Consumer {
 // SaveConsumer stores a consumer's times. To create a consumer, pass one with only the name and times set.
 func (g *Group) SaveConsumer(c *Consumer) error {
 	if c.number == 0 {
-		g.c.stream.numbers++
-		c.number = g.c.stream.numbers
+		c.number = g.c.newNumber()
 		g.c.headChanged()
 	}
 	var v [consumerSize]byte
