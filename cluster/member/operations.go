@@ -12,6 +12,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"math"
 	"net"
 	"net/http"
 	"os"
@@ -582,6 +583,9 @@ func (a *joinRequest) addMember(s *topology.State, now time.Time, running ...inc
 	}
 	if a.For != 0 && s.Member(a.For) == nil {
 		return 0, errNotMember
+	}
+	if s.Last == math.MaxUint16 { // the certificates of former nodes still name their IDs
+		return 0, errors.New("the cluster has assigned all its node IDs; move the data to a new cluster")
 	}
 	t, err := takeToken(s, a.Secret, now)
 	if err == nil {

@@ -2,6 +2,7 @@ package member
 
 import (
 	"errors"
+	"math"
 	"strings"
 	"testing"
 	"time"
@@ -42,5 +43,17 @@ func TestJoinRequestIsIdempotent(t *testing.T) {
 	a.Public = []byte("a key")
 	if _, err := a.addMember(s, time.Now()); !errors.Is(err, ErrToken) {
 		t.Errorf("a node that has left tried to join again with its token: %v", err)
+	}
+}
+
+func TestNodeIDsAreNeverReused(t *testing.T) {
+	s := &topology.State{Copies: 1, Last: math.MaxUint16}
+	secret, _, err := readToken(newToken(s, time.Now()))
+	if err != nil {
+		t.Fatal(err)
+	}
+	a := joinRequest{Secret: secret, Public: []byte("a key"), Member: topology.Member{Address: "10.0.0.7:21211", Capacity: 1}}
+	if id, err := a.addMember(s, time.Now()); err == nil || len(s.Members) > 0 {
+		t.Errorf("the node got ID %d: %v", id, err)
 	}
 }
