@@ -77,6 +77,7 @@ func (d *Dir) DropSchema(name string) error {
 	if err == nil || errors.Is(err, fs.ErrNotExist) {
 		if err = d.disk.Remove(folder); err == nil {
 			d.droppedFrom.Delete(folder)
+			d.triggerNames.Delete(folder)
 		}
 	}
 	return errors.Join(err, d.disk.SyncFolder("."))

@@ -207,7 +207,11 @@ func (l *Manager) waitUntilGrantable(h *Owner, table string, mode Mode) error {
 			timeout = timer.C
 			if mode == Exclusive && h.Priority != LowPriority && !h.Fence {
 				l.pendingExclusive[table]++
-				defer func() { l.pendingExclusive[table]-- }()
+				defer func() {
+					if l.pendingExclusive[table]--; l.pendingExclusive[table] == 0 {
+						delete(l.pendingExclusive, table)
+					}
+				}()
 			}
 			l.requestCount++
 			l.requests[h] = request{table: table, mode: mode, sequence: l.requestCount, weight: weightOf(h, table, mode), since: time.Now()}

@@ -62,6 +62,9 @@ func TestCancelledWaitUnblocksOthers(t *testing.T) {
 	if err := <-done; err != nil {
 		t.Error(err)
 	}
+	if len(l.pendingExclusive) > 0 {
+		t.Errorf("keys without a request remain: %v", l.pendingExclusive)
+	}
 }
 
 // TestWritersQueueBehindGlobalRead checks that a waiting global read lock stops only the writers that nobody waits for.
