@@ -152,7 +152,8 @@ func (r *restorer) find(a *Archive, part string, t time.Time) (map[*series][]uin
 		}
 		if chosen := e.choose(part, t); chosen != nil {
 			if l.occursTwice(t) {
-				err = r.inexact(fmt.Sprintf("the clock was set back, so %s has occurred twice; using the last occurrence that the archive has", formatTime(t)))
+				chosen = l.chooseOccurrence(part, t)
+				err = r.inexact(fmt.Sprintf("the clock was set back, so %s has occurred twice; using the last occurrence that the archive has recorded", formatTime(t)))
 			}
 			return chosen, t, err
 		}

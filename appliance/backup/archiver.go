@@ -114,6 +114,7 @@ type job struct {
 
 	// Guarded by the Archiver's mutex.
 	from, through time.Time // the time range of the job's series; zero until it is known
+	copied        time.Time // when that range became known; unlike `from`, it has a reading of the monotonic clock
 	failure       error     // the error after which the job is retrying
 	finishing     bool
 	outdated      bool // a new full copy is due, because the job's log lacks changes or the operator asked for one
@@ -123,6 +124,9 @@ type job struct {
 func (j *job) progress(from, through time.Time, failure error) {
 	j.archiver.mu.Lock()
 	defer j.archiver.mu.Unlock()
+	if j.from.IsZero() {
+		j.copied = time.Now()
+	}
 	j.from, j.through, j.failure = from, through, failure
 }
 
@@ -472,7 +476,7 @@ func (a *Archiver) start(p *part, node route.NodeID, slots []uint16) {
 		}
 		copied := time.Now()
 		if !j.from.IsZero() {
-			copied = j.from
+			copied = j.copied
 			a.noteGap(p, j.through, err)
 		}
 		p.failure, p.failed = err, time.Now()

@@ -91,13 +91,50 @@ func (l *listing) eras() (list []*listing) {
 
 // occursTwice reports whether the clock passed the given time and was then set back to an earlier time.
 func (l *listing) occursTwice(t time.Time) bool {
-	for _, second := range l.all {
-		if second.Era.Number == 0 || t.Before(second.Era.Began) || t.After(second.through) {
-			continue
+	return slices.ContainsFunc(l.all, func(first *series) bool {
+		again := slices.DeleteFunc(slices.Clone(l.all), func(s *series) bool {
+			return s.Era.Number <= first.Era.Number || t.Before(s.Era.Began) || t.After(s.through)
+		})
+		return len(again) > 0 && (first.hasSeen(t) || slices.ContainsFunc(again, func(s *series) bool { return first.isCloser(t, s) }))
+	})
+}
+
+// chooseOccurrence is like choose, for a time that has occurred twice. It prefers the newest era, unless that era has
+// only jumped over the time, as when a clock starts in 1970 and is corrected.
+func (l *listing) chooseOccurrence(part string, t time.Time) (chosen map[*series][]uint16) {
+	var best *series
+	for _, e := range slices.Backward(l.eras()) {
+		own := e.choose(part, t)
+		for s, slots := range own {
+			if slots[0] == 0 && (best == nil || !best.hasSeen(t) && (s.hasSeen(t) || s.isCloser(t, best))) {
+				best, chosen = s, own
+			}
 		}
-		return slices.ContainsFunc(l.all, func(first *series) bool { return first.Era.Number < second.Era.Number && first.hasSeen(t) })
 	}
-	return false
+	return chosen
+}
+
+// isCloser reports whether both series cover time t, and the entries of s around t lie between those of the other.
+func (s *series) isCloser(t time.Time, other *series) bool {
+	if !s.covers(t) || !other.covers(t) {
+		return false
+	}
+	own, others := s.around(t), other.around(t)
+	return own.From.After(others.From) && own.Through.Before(others.Through)
+}
+
+// around returns the period from the last entry before time t to the next entry. The series must cover t.
+func (s *series) around(t time.Time) Period {
+	p := Period{From: s.From, Through: s.through}
+	s.eachEntry(func(e *entry) bool { // a restore reports any error
+		if !e.Through.Before(t) {
+			p.Through = e.Through
+			return false
+		}
+		p.From = later(p.From, e.Through)
+		return true
+	})
+	return p
 }
 
 // hasSeen reports whether a series was being written at time t. If the clock jumped ahead, a series also covers times

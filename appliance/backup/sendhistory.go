@@ -56,6 +56,8 @@ func (h *historySender) Changes(closed time.Time, records []byte) error {
 	switch {
 	case err != nil:
 		return err
+	case time.Until(closed) > clockStepMin: // the series could not begin before that time, so the next job scans the keys
+		return errClockSetBack
 	case closed.IsZero():
 		h.from, closed = time.Now(), h.last
 	case closed.Before(h.last): // the clock was set back
