@@ -157,6 +157,23 @@ func TestSkipMissed(t *testing.T) {
 	}
 }
 
+// An execution that a fast clock has recorded is not repeated, but one from a wrong date does not stop the event.
+func TestExecutionInTheFuture(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		now := time.Now()
+		for ahead, want := range map[time.Duration]time.Duration{time.Minute: 2 * time.Minute, 1000 * time.Hour: 0} {
+			d := &EventDefinition{Status: "ENABLED", Every: 1, Unit: ast.UnitMinute, Starts: now, LastExecuted: now.Add(ahead)}
+			var restarted, resumed EventQueue
+			restarted.Put(d, now)
+			resumed.Put(d, d.LastExecuted)
+			resumed.SkipMissed(now)
+			if a, b := restarted.DueTime(d).Sub(now), resumed.DueTime(d).Sub(now); a != want || b != want {
+				t.Errorf("executed %v ahead: due in %v after a restart and in %v after a pause, want %v", ahead, a, b, want)
+			}
+		}
+	})
+}
+
 // A scheduler that has been told to stop may still be running when its successor starts. It must not keep the successor
 // from seeing a new event.
 func TestSchedulerOverlapsItsPredecessor(t *testing.T) {

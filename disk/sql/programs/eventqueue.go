@@ -62,12 +62,13 @@ func (e *EventQueue) DueTime(d *EventDefinition) time.Time {
 	return time.Time{}
 }
 
-// SkipMissed cancels the executions of recurring events that were due before t.
+// SkipMissed cancels the executions of recurring events that were due before t. It also reschedules the events that
+// last ran under a wrong clock.
 func (e *EventQueue) SkipMissed(t time.Time) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	for key, one := range e.all {
-		if !one.at.IsZero() && one.at.Before(t) {
+		if !one.at.IsZero() && (one.at.Before(t) || one.ranInFuture(t)) {
 			e.all[key] = &queuedEvent{one.EventDefinition, one.nextDue(t)}
 		}
 	}
@@ -138,7 +139,7 @@ func (d *EventDefinition) nextDue(now time.Time) time.Time {
 		return time.Time{}
 	}
 	after := now.Truncate(time.Second).Add(-1)
-	if d.LastExecuted.After(after) {
+	if d.LastExecuted.After(after) && !d.ranInFuture(now) {
 		after = d.LastExecuted
 	}
 	next, ok := d.Next(after)
@@ -146,6 +147,15 @@ func (d *EventDefinition) nextDue(now time.Time) time.Time {
 		return time.Time{}
 	}
 	return next
+}
+
+// clockSkewMax is how far ahead of the clock a recorded execution may be and still keep its event waiting, so that the
+// execution is not repeated.
+const clockSkewMax = time.Hour
+
+// ranInFuture reports whether the last execution is far ahead of both t and the clock.
+func (d *EventDefinition) ranInFuture(t time.Time) bool {
+	return d.LastExecuted.Sub(t) > clockSkewMax && time.Until(d.LastExecuted) > clockSkewMax
 }
 
 // earliest returns the event that is due first, or nil. The result `held` reports that some events were skipped because
