@@ -193,6 +193,10 @@ func TestRetention(t *testing.T) {
 			t.Errorf("%s: %d, want %d", c.name, got, c.want)
 		}
 	}
+	now = now.AddDate(-1, 0, 0)
+	if got := l.Trimmable(Retention{Window: time.Hour, Bytes: 2500, Grace: time.Minute}, 28); got != 14 {
+		t.Errorf("too large, after the clock was set back: %d, want 14", got)
+	}
 }
 
 func FuzzScanSegment(f *testing.F) {

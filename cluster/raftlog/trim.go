@@ -25,7 +25,7 @@ func (l *Log) Trimmable(r Retention, limit uint64) (index uint64) {
 	}
 	for i := 1; i < len(l.segments); i++ {
 		last, age := firstIndex(l.segments[i:])-1, now.Sub(l.segments[i].created)
-		expired := age >= r.Grace && (age >= r.Window || size > r.Bytes)
+		expired := age.Abs() >= r.Grace && (age >= r.Window || size > r.Bytes) // the age is negative after the clock was set back
 		if last > limit || last > r.Unneeded && !expired {
 			break
 		}
