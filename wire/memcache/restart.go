@@ -47,7 +47,7 @@ func (s *Server) State() []slab.Field {
 // restore applies the fields from State. It skips unknown names, which come from other versions.
 func (s *Server) restore(state []slab.Field) error {
 	take := map[string]func(n int64){
-		stateStarted: func(n int64) { s.env.StartedAtMS = n },
+		stateStarted: func(n int64) { s.env.StartedAtMS = min(n, s.env.StartedAtMS) }, // the clock may have been set back
 		stateFlush:   s.flushSecond.Store,
 		stateOldest:  s.oldestMS.Store,
 		stateGID:     func(n int64) { s.trace.number.Store(uint64(n)) },

@@ -62,3 +62,16 @@ func TestRestoredState(t *testing.T) {
 		}
 	}
 }
+
+// TestRestartWithAnEarlierClock checks that absolute expiry times before the previous process's start remain valid.
+func TestRestartWithAnEarlierClock(t *testing.T) {
+	before, after := newRig(t, Config{}).server, newRig(t, Config{}).server
+	nowMS := after.env.StartedAtMS
+	before.env.StartedAtMS = nowMS + 1800_000
+	if err := after.restore(before.State()); err != nil {
+		t.Fatal(err)
+	}
+	if seconds := nowMS/1000 + 600; after.momentMS(seconds, nowMS) != seconds*1000 {
+		t.Error("an item that has ten minutes left expires at once")
+	}
+}
