@@ -23,6 +23,7 @@ type catalog struct {
 	system *tablespace.Space
 	page.Dictionary
 	keyChanges []foreignKeyChange // for Engine.storedKeys
+	keyOrder   map[string]int     // of the added keys; Engine.foreignKeyOrder changes only at the commit
 }
 
 func (m *mtr) catalog() (*catalog, error) {
@@ -31,7 +32,7 @@ func (m *mtr) catalog() (*catalog, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &catalog{m: m, system: s, Dictionary: page.ParseDictionary(d.Data)}, nil
+	return &catalog{m: m, system: s, Dictionary: page.ParseDictionary(d.Data), keyOrder: map[string]int{}}, nil
 }
 
 // saveHeader stores the highest IDs in the dictionary header.

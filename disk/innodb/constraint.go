@@ -72,8 +72,8 @@ func (c *catalog) addConstraint(k *constraint) error {
 	e.mu.Lock()
 	e.foreignKeysCreated++
 	k.created = cmp.Or(k.created, e.foreignKeysCreated)
-	e.foreignKeyOrder[string(k.id)] = k.created
 	e.mu.Unlock()
+	c.keyOrder[string(k.id)] = k.created
 	if err == nil {
 		err = c.insert(systemForeign, roots[0], k.id, k.child, k.parent, k.kind)
 	}
@@ -116,7 +116,8 @@ func (c *catalog) removeConstraints(path string, to bool) (taken []*constraint, 
 		if err != nil || len(found) != 1 {
 			return nil, fmt.Errorf("foreign key %s: %w (%w)", id, ErrCorruptIndex, err)
 		}
-		k := &constraint{id: id, child: found[0][3], parent: found[0][4], kind: found[0][5], created: c.m.store.engine.foreignKeyOrder[string(id)]}
+		k := &constraint{id: id, child: found[0][3], parent: found[0][4], kind: found[0][5]}
+		k.created = cmp.Or(c.keyOrder[string(id)], c.m.store.engine.foreignKeyOrder[string(id)])
 		if _, err = c.remove(systemForeignOf, roots[1], k.child, id); err == nil {
 			_, err = c.remove(systemForeignTo, roots[2], k.parent, id)
 		}

@@ -119,7 +119,8 @@ func (e *Engine) latchForeignKeys() (foreign []reference, unlatch func(), err er
 	return foreign, unlatch, err
 }
 
-// readForeignKeys returns all foreign keys, unless DDL commits meanwhile.
+// readForeignKeys returns all foreign keys. If DDL commits meanwhile, it may read pages that have been freed or reused, and
+// neither its result nor its error means anything.
 func (e *Engine) readForeignKeys() (foreign []reference, err error) {
 	columns := map[string][][2][]byte{}
 	table, list := e.dictionaryEntry(systemForeign.name), e.dictionaryEntry(systemForeignColumns.name)

@@ -15,11 +15,6 @@ import (
 func TestStoredForeignKeysFollowDDL(t *testing.T) {
 	g, random := newRig(t), rand.New(rand.NewPCG(1, 2))
 	e, names := g.e, []string{"a", "A", "b", "c", "d", "é", "É", "t1_ibfk_1"}
-	table := func(name string) *disk.Table {
-		made := *g.r.Table()
-		made.Name, made.Path = name, pathOf("d", name)
-		return &made
-	}
 	anyName := func() string { return fmt.Sprint("t", random.IntN(6)) }
 	details := func() *disk.Details {
 		d := &disk.Details{}
@@ -38,17 +33,16 @@ func TestStoredForeignKeysFollowDDL(t *testing.T) {
 	for range 300 {
 		before, _ := e.foreignKeys()
 		shown := fmt.Sprint(before.byChild, before.byParent)
-		kind, target := random.IntN(len(succeeded)), table(anyName())
+		kind, target := random.IntN(len(succeeded)), g.namedTable(anyName())
 		switch kind {
 		case 0:
 			err = e.Create(target, details())
 		case 1:
 			err = e.Drop(target)
 		case 2:
-			err = e.Rename(target, table(anyName()))
+			err = e.Rename(target, g.namedTable(anyName()))
 		default:
-			made := table("#sql-1_1")
-			g.require(e.Create(made, details()))
+			made := g.alterCopy(details())
 			_, err = e.foreignKeys() // with the copy's pending keys
 			g.require(err)
 			if err = e.Replace(target, made); err != nil {
@@ -77,11 +71,9 @@ func (g *rig) checkStoredForeignKeys(names []string) {
 			g.t.Fatalf("HasForeignKey(%s): %v, %v", name, has, err)
 		}
 	}
-	order := map[string]int{} // failed DDL leaves its numbers in Engine.foreignKeyOrder
-	for _, list := range g.e.storedKeys.byParent {
-		for _, r := range list {
-			order[r.id()] = r.created
-		}
+	order := g.e.foreignKeyOrder
+	if len(order) != len(all) {
+		g.t.Fatalf("the engine remembers the order of %d keys, but has %d", len(order), len(all))
 	}
 	slices.SortFunc(all, func(a, b reference) int { return order[a.id()] - order[b.id()] })
 	byChild, byParent := map[string][]disk.ForeignKey{}, map[string][]reference{}
