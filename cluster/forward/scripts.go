@@ -26,9 +26,12 @@ type sentScript struct {
 	sha  [2 * sha1.Size]byte
 }
 
+// sentScriptsMax bounds the set. A full set is emptied, and its scripts are sent again.
+const sentScriptsMax = 1 << 14
+
 // add reports whether the script is new to the set.
 func (x *sentScripts) add(script sentScript, epoch uint64, flushes int64) bool {
-	if x.set == nil || x.epoch != epoch || x.flushes != flushes {
+	if x.set == nil || x.epoch != epoch || x.flushes != flushes || len(x.set) >= sentScriptsMax {
 		*x = sentScripts{map[sentScript]struct{}{}, epoch, flushes}
 	}
 	_, sent := x.set[script]

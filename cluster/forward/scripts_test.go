@@ -1,6 +1,9 @@
 package forward
 
-import "testing"
+import (
+	"fmt"
+	"testing"
+)
 
 func TestScriptReachesTheNodeThatRunsIt(t *testing.T) {
 	const sha = "e0e1f9fabfc9d4800c877a703b823ac0578ff8db"
@@ -57,4 +60,15 @@ func TestScriptLoadedInATransactionReachesOtherNodes(t *testing.T) {
 	c := r.connect(r.nodes[1].proxy)
 	c.expect(lines("MULTI", `SCRIPT LOAD "return 1"`, "EXISTS {c}", "EXEC"), lines("+OK", "+QUEUED", "+QUEUED", "*2", "$40", sha, ":0"))
 	c.expect(lines("EVALSHA "+sha+" 1 {a}", "EVALSHA "+sha+" 1 {b}"), lines(":1", ":1"))
+}
+
+func TestSentScriptsAreBounded(t *testing.T) {
+	var sent sentScripts
+	for n := range 2 * sentScriptsMax {
+		var script sentScript
+		copy(script.sha[:], fmt.Sprint(n))
+		if !sent.add(script, 1, 0) || len(sent.set) > sentScriptsMax {
+			t.Fatalf("script %d counts as sent, or the set is too large: %d", n, len(sent.set))
+		}
+	}
 }
