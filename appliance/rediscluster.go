@@ -33,6 +33,9 @@ func (p *redisPart) newMembership() redis.Cluster {
 // Member implements redis.Cluster.
 func (m *redisMembership) Member() bool { return m.node.member.Self() != 0 }
 
+// NodeID implements redis.Cluster.
+func (m *redisMembership) NodeID() uint16 { return uint16(m.node.member.Self()) }
+
 // Owns implements redis.Cluster.
 func (m *redisMembership) Owns(slot uint16) bool { return m.node.replica.Owns(0, slot) }
 

@@ -14,6 +14,8 @@ import (
 type Cluster interface {
 	// Member reports whether the node belongs to a cluster.
 	Member() bool
+	// NodeID returns this node's ID in its cluster.
+	NodeID() uint16
 	// Owns reports whether this node executes the requests of a slot.
 	Owns(slot uint16) bool
 	// TableEpoch returns the epoch of the cluster's slot table, or 0 outside a cluster.

@@ -16,7 +16,7 @@ import (
 // UserVersion is the information that a node reports to other nodes about one user.
 type UserVersion struct {
 	Name    []byte `json:"name"`
-	Version int64  `json:"version"` // Unix nanoseconds of the change
+	Version int64  `json:"version"` // Unix nanoseconds of the change; see nextUserVersion
 	Rules   []byte `json:"rules"`   // as in ACL LIST; empty: the user was deleted
 }
 
@@ -48,9 +48,16 @@ func (srv *Server) changeUsers(named [][]byte, change func() error) error {
 		}
 	}
 	for _, name := range named {
-		v.set(string(name), max(now, v.byName[string(name)]+1))
+		v.set(string(name), nextUserVersion(v.byName[string(name)], now, srv.env.Cluster.NodeID()))
 	}
 	return nil
+}
+
+// nextUserVersion returns a version above the previous one. Its low 16 bits are the node's ID, so that concurrent
+// changes get different versions even if the previous version is ahead of the clocks.
+func nextUserVersion(previous, now int64, node uint16) int64 {
+	const step = 1 << 16
+	return max(now, previous+step)&^(step-1) | int64(node)
 }
 
 func (v *userVersions) set(name string, version int64) {
