@@ -23,6 +23,7 @@ import (
 	"github.com/pandabeardb/panda/internal/configfiles"
 	"github.com/pandabeardb/panda/internal/memlimit"
 	"github.com/pandabeardb/panda/netio"
+	"github.com/pandabeardb/panda/slab"
 	"github.com/pandabeardb/panda/wire"
 	"github.com/pandabeardb/panda/wire/redis"
 	"github.com/pandabeardb/panda/wire/redis/conf"
@@ -256,7 +257,7 @@ func storeCapacity() int64 {
 			limit = have
 		}
 	}
-	return limit
+	return min(limit, slab.MaxLimit)
 }
 
 // Bounds of the memory for replies that Redis's clients have not read.

@@ -389,8 +389,8 @@ func valueOf(fields []Field, name string) string {
 // valid reports whether the metadata is consistent: no reference is out of bounds, and nothing is used twice.
 func (m *metadata) valid(c *sizeClasses, groups int) bool {
 	runs := len(m.runs)
-	if m.arenaBytes&(runSize-1) != 0 || m.arenaBytes < MinLimit || m.arenaBytes > MaxLimit ||
-		runs < 1 || int64(runs) > m.arenaBytes>>runShift || m.runs[0].class != classReserve ||
+	if m.arenaBytes&(runSize-1) != 0 || m.arenaBytes < MinLimit || m.arenaBytes > 2*MaxLimit || // earlier releases reserved that much
+		runs < 1 || int64(runs) > min(m.arenaBytes, MaxLimit)>>runShift || m.runs[0].class != classReserve ||
 		len(m.shards)&(len(m.shards)-1) != 0 || len(m.sums) != groups {
 		return false
 	}

@@ -60,8 +60,9 @@ const (
 	// MinLimit is the smallest limit: 16 runs, of which the index takes two. Another one, run 0, is never used.
 	MinLimit = 1 << 20
 
-	// MaxLimit is the amount of memory that a reference in an index slot can address.
-	MaxLimit = 1 << (refBits + refShift)
+	// MaxLimit is the amount of memory that both a reference in an index slot and the 32-bit number of an index segment
+	// can address: 4 TiB.
+	MaxLimit = 1 << min(refBits+refShift, 32+segShift)
 
 	// shardsPerCore keeps the chance that two cores contend for a shard near 1 in 100. shardBytes keeps the smallest
 	// index (one segment per shard) near 2 % of a small limit.
@@ -290,7 +291,7 @@ func (s *Store) reserveArena(limit int64) error {
 	least := (limit + runSize - 1) &^ (runSize - 1)
 	size := least
 	if pages.Growable {
-		size = max(size, pages.Physical()&^(runSize-1))
+		size = max(size, min(pages.Physical(), MaxLimit)&^(runSize-1))
 	}
 	m, err := pages.Reserve(int(size))
 	if err != nil && size > least { // address space may be limited, too
@@ -405,7 +406,7 @@ func (s *Store) seconds(nowMS int64) uint32 {
 
 // SetLimit changes the memory limit. If it is lowered, ticks evict the excess.
 func (s *Store) SetLimit(limitBytes int64) error {
-	if limitBytes < MinLimit || limitBytes>>runShift > int64(len(s.arena.runs)) {
+	if limitBytes < MinLimit || limitBytes > MaxLimit || limitBytes>>runShift > int64(len(s.arena.runs)) {
 		return ErrBounds
 	}
 	a := &s.arena

@@ -524,6 +524,15 @@ func TestLimitDownAndUp(t *testing.T) {
 	}
 }
 
+// A segment whose number wrapped around would overwrite the start of the arena.
+func TestSegmentNumbersCoverTheLargestArena(t *testing.T) {
+	const lastRun = MaxLimit>>runShift - 1
+	g := segments{runs: []uint32{lastRun}, free: []uint64{1 << (segsPerRun - 1)}, count: 1}
+	if at := int64(g.take()) << segShift; at != MaxLimit-segSize {
+		t.Errorf("the last segment is at offset %d", at)
+	}
+}
+
 func TestTinyStoresServeEverySize(t *testing.T) {
 	for _, mb := range []int64{1, 2, 8} {
 		for _, evict := range []bool{false, true} {

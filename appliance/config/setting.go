@@ -54,7 +54,7 @@ const (
 	requestsMax    = 1 << 20       // a turn reaches its work limit long before this
 	secondsMax     = 24000 * 86400 // fits in an int32
 	memoryMin      = 1 << 20       // the smallest store
-	memoryMax      = 1 << 42       // 4 TB: more than any machine has
+	memoryMax      = 1 << 42       // 4 TB: slab.MaxLimit
 	watcherMin     = 128 << 10     // memcache's minimum buffer for a watcher; it holds what the loops deliver before the watcher wakes
 	workerMin      = 32 << 10      // memcache's minimum buffer for a loop: twice what one turn delivers
 	bufferMax      = 1 << 30
