@@ -13,7 +13,7 @@ const (
 	blockBytes = 256 << 10
 	// blockValuesMax bounds the pinned values of a block, and so the size of a Chunk. A single value may exceed it.
 	blockValuesMax = 1 << 20
-	// blocksKept is the number of unused blocks that the pool keeps: 2 MiB, or one huge page.
+	// blocksKept is the number of preallocated blocks: 2 MiB, or one huge page.
 	blocksKept = 8
 	// recordRoom is an upper bound on a record's size without its key and value.
 	recordRoom = 64
@@ -43,9 +43,10 @@ type largeValue struct {
 // otherwise every group would allocate them under a shard lock.
 type blocks struct {
 	memory func(bytes int, stays bool) []byte
+	loops  int
 	mu     sync.Mutex
 	free   []*block
-	more   []*block // extra blocks; this list and blocks.free together hold at most blocksKept
+	more   []*block // extra blocks; this list and blocks.free together hold at most blocksKept, or two per loop
 }
 
 // prepare preallocates the first blocks, so that no loop has to allocate them under a shard lock.
@@ -109,7 +110,7 @@ func (p *blocks) give(list []*block) {
 			p.more = append(p.more, b)
 		}
 	}
-	if room := blocksKept - len(p.free); room < len(p.more) {
+	if room := max(blocksKept, 2*p.loops) - len(p.free); room < len(p.more) {
 		clear(p.more[room:])
 		p.more = p.more[:room]
 	}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"testing"
 
+	"github.com/pandabeardb/panda/slab"
 	"github.com/pandabeardb/panda/slab/effects/record"
 )
 
@@ -55,6 +56,28 @@ func TestBlocksOfManyLoops(t *testing.T) {
 		if !b.kept {
 			t.Error("the pool keeps a block that was not preallocated")
 		}
+	}
+}
+
+// TestBlocksOfALargeMachine lets each of many loops fill one block in each of two groups, with idle moments between.
+func TestBlocksOfALargeMachine(t *testing.T) {
+	const loops = 64
+	store, err := slab.New(slab.Config{LimitBytes: slab.MinLimit, Loops: loops})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer store.Close()
+	allocated := 0
+	p := &New(store, Config{Loops: loops, Memory: func(bytes int, _ bool) []byte {
+		allocated += bytes / blockBytes
+		return make([]byte, bytes)
+	}}).blocks
+	p.prepare()
+	for range 3 {
+		p.give(takeBlocks(p, 2*loops))
+	}
+	if allocated != 2*loops {
+		t.Errorf("%d blocks were allocated for %d loops", allocated, loops)
 	}
 }
 

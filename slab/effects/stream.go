@@ -47,6 +47,7 @@ type Stream struct {
 // New creates the stream of a store that is not in use yet. The stream records nothing until there is a reader.
 func New(store *slab.Store, c Config) *Stream {
 	s := &Stream{store: store, sources: make([]Source, c.Loops+2), wait: time.NewTimer(takeEvery), packedMost: packedMost}
+	s.blocks.loops = c.Loops
 	if s.blocks.memory = c.Memory; c.Memory == nil {
 		s.blocks.memory = func(bytes int, _ bool) []byte { return make([]byte, bytes) }
 	}
