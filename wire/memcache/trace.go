@@ -143,14 +143,13 @@ func (w *worker) deliver(least int) {
 	}
 	t.mu.Lock()
 	t.deliver(t.evictions.take(&t.counts))
-	wake := t.wake(least)
+	var room [watchersMax]int
+	loops := t.wake(room[:0], least)
 	t.mu.Unlock()
 	w.trace.due = false
 	if f := w.server.env.Wake; f != nil {
-		for loop := 0; wake != 0; loop, wake = loop+1, wake>>1 {
-			if wake&1 != 0 {
-				f(loop)
-			}
+		for _, loop := range loops {
+			f(loop)
 		}
 	}
 }
@@ -196,13 +195,12 @@ func (v *watcher) take(line []byte, counts *traceCounts) {
 	counts.sent++
 }
 
-// wake returns a bit mask of the loops whose watchers should be resumed. Loops beyond the 64th wait for their next
-// tick. t.mu is held.
-func (t *trace) wake(least int) (loops uint64) {
+// wake appends the loop of each watcher that should be resumed. t.mu is held.
+func (t *trace) wake(loops []int, least int) []int {
 	for _, v := range t.watchers {
 		if v != nil && len(v.lines) >= least && !v.woken {
 			v.woken = true
-			loops |= 1 << v.loop
+			loops = append(loops, v.loop)
 		}
 	}
 	return loops

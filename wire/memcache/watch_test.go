@@ -209,6 +209,17 @@ func TestWake(t *testing.T) {
 	}
 }
 
+func TestWakeOnALargeMachine(t *testing.T) {
+	r := newRig(t, Config{})
+	var woken []int
+	r.server.env.Wake = func(loop int) { woken = append(woken, loop) }
+	defer r.server.trace.remove(r.server, r.server.trace.add(r.server, 300, streamFetchers))
+	r.dial().want("get a\r\n", "END\r\n")
+	if r.tick(0, r.nowMS); fmt.Sprint(woken) != "[300]" {
+		t.Errorf("a tick woke the loops %v", woken)
+	}
+}
+
 // TestWatchedEvictions checks that every eviction produces a line while evictions are watched.
 func TestWatchedEvictions(t *testing.T) {
 	r := newRigOf(t, Config{}, 2<<20, true)
