@@ -14,10 +14,11 @@ import (
 const mapNoReserve = unix.MAP_NORESERVE
 
 // AdviseHuge enables or disables transparent huge pages for b. They save a fifth of the CPU time for values of 500 KB,
-// and 3 % for small ones. The call has no effect if the kernel lacks huge pages.
+// and 3 % for small ones. The call has no effect if the kernel lacks huge pages. They stay off if its pages have
+// 16 or 64 KiB, because a huge page then has 32 or 512 MiB, and the store would exceed its limit by up to that much.
 func AdviseHuge(b []byte, huge bool) {
 	advice := unix.MADV_NOHUGEPAGE
-	if huge {
+	if huge && os.Getpagesize() == 4<<10 {
 		advice = unix.MADV_HUGEPAGE
 	}
 	_ = unix.Madvise(b, advice)
