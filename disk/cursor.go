@@ -165,6 +165,13 @@ type KeyStatistics interface {
 	AnalyzeKeys(nullsEqual bool) (changed bool, err error)
 }
 
+// A ChangeCounter is an OpenTable that can tell whether its rows have changed while it has been open.
+type ChangeCounter interface {
+	// Changes returns a number that grows with each change. Unless `settled` is true, reads may give other rows although
+	// the number stays.
+	Changes() (count uint64, settled bool)
+}
+
 // A Discardable is an OpenTable whose Close syncs its rows.
 type Discardable interface {
 	// ExpectRemoval says that the rows are about to be removed, so Close need not sync them. If they stay after all, the

@@ -63,6 +63,14 @@ func (t *table) ExpectRemoval() {
 	t.store.obsolete = true
 }
 
+var _ disk.ChangeCounter = (*table)(nil)
+
+func (t *table) Changes() (count uint64, settled bool) {
+	t.store.mu.RLock()
+	defer t.store.mu.RUnlock()
+	return t.store.changes, t.store.failed == nil && t.store.appendsFrom == nil
+}
+
 func (t *table) IsKeyDisabled(index int) bool {
 	t.store.mu.RLock()
 	defer t.store.mu.RUnlock()

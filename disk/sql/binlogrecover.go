@@ -21,7 +21,6 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/parser/lexer"
 	"github.com/pandabeardb/panda/disk/sql/programs"
 	"github.com/pandabeardb/panda/disk/sql/results"
-	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
 // A remedy says how recovery handles DDL that crashed before it reached the binary log. The remedies and the object
@@ -132,12 +131,8 @@ func (s *Server) inLastingOrder(keys []disk.ForeignKey) []disk.ForeignKey {
 func (s *Server) describeAccounts(w io.Writer) {
 	s.withInternalSession(func(own *Session) error {
 		for _, table := range []string{"user", "db", "tables_priv", "columns_priv", "procs_priv", "proxies_priv", "role_edges", "default_roles", "global_grants"} {
-			grantTableReader{own}.Rows(table, func(_ []string, row []values.Value) error {
-				for i := range row {
-					w.Write(append(row[i].Text(nil), 0))
-				}
-				return nil
-			})
+			rows, _ := grantTableReader{own}.Table(table)
+			io.WriteString(w, rows.Text())
 		}
 		return nil
 	})

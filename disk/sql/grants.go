@@ -2,7 +2,6 @@ package sql
 
 import (
 	"errors"
-	"slices"
 	"strings"
 	"sync/atomic"
 
@@ -21,6 +20,9 @@ import (
 type accountState struct {
 	accounts atomic.Pointer[accounts.Accounts] // nil: privileges are not checked
 	usage    accounts.UsageTracker
+
+	grantTables  grantTableCache
+	loginSummary atomic.Pointer[loginSummary]
 
 	programsErr error // why routines, events or plugins could not be loaded; if set, the server can start only without accounts
 }
@@ -68,7 +70,11 @@ func createSystemSchema(own *Session) error {
 	return nil
 }
 
+// loadAccounts puts the grant tables into effect. If `before` is nil, it reads them all, whether or not they have changed.
 func (s *Server) loadAccounts(before *accounts.Accounts) error {
+	if before == nil {
+		s.grantTables.clear()
+	}
 	return s.withInternalSession(func(own *Session) error {
 		a, err := accounts.Load(grantTableReader{own}, before, s.Personality())
 		if err == nil {
@@ -104,23 +110,6 @@ func (s *Server) Admits(host, ip string) error {
 		return errno.New(errno.HostNotPrivileged, host)
 	}
 	return nil
-}
-
-// grantTableReader reads the grant tables with ordinary queries.
-type grantTableReader struct{ session *Session }
-
-func (t grantTableReader) Rows(table string, each func(names []string, row []values.Value) error) error {
-	var c results.Collector
-	err := t.session.Run([]byte("SELECT * FROM mysql.`"+table+"`"), &c)
-	if errno.IsNoSuchTable(err) && (table == "host" || table == "procs_priv" || table == "proxies_priv" || slices.Contains(accounts.RoleTables, table)) {
-		return nil // other versions of MySQL lack this table
-	}
-	for _, row := range c.Rows {
-		if err == nil {
-			err = each(c.Names, row)
-		}
-	}
-	return err
 }
 
 // changeAccounts executes GRANT, REVOKE, CREATE USER, DROP USER or RENAME USER. If the parameter `needs` is not 0, the

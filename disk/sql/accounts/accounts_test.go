@@ -20,18 +20,21 @@ import (
 // store is an in-memory stand-in for the tables of the mysql schema.
 type store map[string][]map[string]string
 
-func (s store) Rows(table string, each func([]string, []values.Value) error) error {
-	for _, row := range s[table] {
-		names := slices.Sorted(maps.Keys(row))
-		var out []values.Value
-		for _, name := range names {
-			out = append(out, values.OfString([]byte(row[name])))
-		}
-		if err := each(names, out); err != nil {
-			return err
-		}
+func (s store) Table(name string) (*Table, error) {
+	all := map[string]string{}
+	for _, row := range s[name] {
+		maps.Copy(all, row)
 	}
-	return nil
+	columns := slices.Sorted(maps.Keys(all))
+	t := NewTable(columns)
+	for _, row := range s[name] {
+		var out []values.Value
+		for _, column := range columns {
+			out = append(out, values.OfString([]byte(row[column])))
+		}
+		t.Add(out)
+	}
+	return t, nil
 }
 
 func (s store) apply(changes []Change) {

@@ -68,8 +68,8 @@ func (r *SecurityContext) actsAs(n Name) bool {
 func (r *SecurityContext) lookupMatching(schema string, matches func(schema, pattern string) bool) Privileges {
 	p := r.lookupOwn(schema, matches)
 	for _, role := range r.roles {
-		for i := range r.accounts.schemas {
-			if s := &r.accounts.schemas[i]; s.user == role.User && strings.EqualFold(s.host, role.Host) && matches(schema, s.schema) {
+		for _, i := range r.accounts.byUser.schemas[role.User] {
+			if s := &r.accounts.schemas[i]; strings.EqualFold(s.host, role.Host) && matches(schema, s.schema) {
 				p |= s.access
 				break
 			}

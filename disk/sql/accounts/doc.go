@@ -7,6 +7,7 @@
 //
 // GRANT, REVOKE, CREATE USER and the like (grant.go, change.go) do not modify the snapshot. They return
 // row Changes, which package sql writes to the grant tables before it loads a new snapshot.
+// That snapshot shares the lists of unchanged tables with its predecessor (table.go), and indexes them by user name (index.go).
 // A UsageTracker (limits.go) enforces the resource limits of accounts.
 //
 // The grant tables of MySQL 8 (upgrade.go) add locked and expired accounts (users.go), caching_sha2_password (sha2.go),

@@ -20,6 +20,7 @@ func (a *Accounts) AppendEncoded(dst []byte) []byte {
 func Decode(r *varbin.Reader) *Accounts {
 	a := &Accounts{}
 	(&coder{in: r}).accounts(a)
+	a.addIndexes()
 	return a
 }
 

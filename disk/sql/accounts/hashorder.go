@@ -89,6 +89,9 @@ func splitBucket(slots []slot, first, half int) (free int) {
 
 // sortByHashOrder returns entries in the order in which MySQL lists them.
 func sortByHashOrder[T any](all []T, collated uint16, key func(*T) string) []T {
+	if len(all) < 2 {
+		return all
+	}
 	sorted := make([]T, len(all))
 	for i, from := range hashOrder(len(all), func(i int) uint32 {
 		h := collation.NewHash()
@@ -100,27 +103,33 @@ func sortByHashOrder[T any](all []T, collated uint16, key func(*T) string) []T {
 	return sorted
 }
 
-// orderGrants returns table, function or procedure grants in the order in which MySQL lists them. MySQL loads them
-// in key order and inserts later grants as they are made.
-func (a *Accounts) orderGrants(all []objectGrant, kind string, before *Accounts) []objectGrant {
-	key := func(o *objectGrant) string {
-		return strings.Join([]string{kind, o.host, o.schema, o.user, o.name}, "\x00")
-	}
-	slices.SortStableFunc(all, func(x, y objectGrant) int {
-		if before == nil {
-			return strings.Compare(key(&x), key(&y))
-		}
-		return cmp.Compare(before.loadPosition(key(&x)), before.loadPosition(key(&y)))
-	})
-	for i := range all {
-		a.loadOrder[key(&all[i])] = i
-	}
-	return sortByHashOrder(all, collation.ByName("utf8_bin"), func(o *objectGrant) string { return o.user + "\x00" + o.schema + "\x00" + o.name + "\x00" })
-}
+// A loadOrder holds the order in which table or routine grants were first seen.
+type loadOrder map[string]int
 
-func (a *Accounts) loadPosition(key string) int {
-	if at, ok := a.loadOrder[key]; ok {
-		return at
+// arrange returns table, function or procedure grants in the order in which MySQL lists them, and records their load
+// order. MySQL loads them in key order and inserts later grants as they are made. `before` is nil for a full reload.
+func (order loadOrder) arrange(all []objectGrant, before loadOrder) []objectGrant {
+	type entry struct {
+		key         string
+		loaded, row int
 	}
-	return math.MaxInt
+	entries := make([]entry, len(all))
+	for i, o := range all {
+		e := entry{key: strings.Join([]string{routineType(o.function), o.host, o.schema, o.user, o.name}, "\x00"), loaded: math.MaxInt, row: i}
+		if at, ok := before[e.key]; ok {
+			e.loaded = at
+		}
+		entries[i] = e
+	}
+	slices.SortFunc(entries, func(x, y entry) int {
+		if before == nil {
+			return cmp.Or(strings.Compare(x.key, y.key), x.row-y.row)
+		}
+		return cmp.Or(cmp.Compare(x.loaded, y.loaded), x.row-y.row)
+	})
+	loaded := make([]objectGrant, len(all))
+	for i, e := range entries {
+		loaded[i], order[e.key] = all[e.row], i
+	}
+	return sortByHashOrder(loaded, collation.ByName("utf8_bin"), func(o *objectGrant) string { return o.user + "\x00" + o.schema + "\x00" + o.name + "\x00" })
 }

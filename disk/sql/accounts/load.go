@@ -2,33 +2,35 @@ package accounts
 
 import (
 	"cmp"
+	"maps"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
 	"github.com/pandabeardb/panda/disk/collation"
 	"github.com/pandabeardb/panda/disk/personality"
-	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
 // A Source reads the grant tables.
 type Source interface {
-	// Rows calls the callback for every row of a table, passing the column names too. A missing table counts as empty,
-	// because old data directories lack proxies_priv.
-	Rows(table string, each func(names []string, row []values.Value) error) error
+	// Table returns a grant table. It may return the same one again as long as the rows are unchanged. Tables that old
+	// data directories lack, such as proxies_priv, count as empty.
+	Table(name string) (*Table, error)
 }
 
 // Accounts is an immutable snapshot of the grant tables. A new one is loaded after every account management
 // statement.
 type Accounts struct {
-	users     []userRow
-	schemas   []schemaGrant // the rows of mysql.db
-	hosts     []schemaGrant // the rows of mysql.host, used for rows of mysql.db with an empty host
-	tables    []objectGrant
-	routines  []objectGrant
-	proxies   []proxyGrant
-	loadOrder map[string]int // order in which table and routine grants were first seen
+	users    []userRow
+	schemas  []schemaGrant // the rows of mysql.db
+	hosts    []schemaGrant // the rows of mysql.host, used for rows of mysql.db with an empty host
+	tables   []objectGrant
+	routines []objectGrant
+	proxies  []proxyGrant
+	byUser   indexes
+
+	tableOrder, routineOrder loadOrder
+	origins                  map[string]uint64 // the identity of each Table that the snapshot was loaded from
 
 	personality               personality.Personality
 	memberships, defaultRoles []membership
@@ -66,163 +68,179 @@ type proxyGrant struct {
 	withGrant                bool
 }
 
-// A record is a row of a grant table, indexed by column name.
-type record map[string]string
-
-func (r record) number(name string) uint32 {
-	n, _ := strconv.ParseUint(r[name], 10, 32)
-	return uint32(n)
-}
-
-func (r record) name(prefix string) Name { return NewName(r[prefix+"USER"], r[prefix+"HOST"]) }
-
 // lockedHash matches no password.
 var lockedHash = "*" + strings.Repeat("F", nativeHashLength-1)
 
 // passwordHash returns the hash in a row of mysql.user. Loading a dump of MySQL 5.7 or 8 replaces that table with a
 // newer layout, which stores the hash in authentication_string and supports locked accounts.
 func (r record) passwordHash() string {
-	if strings.EqualFold(r["account_locked"], "Y") {
+	if strings.EqualFold(r.get("account_locked"), "Y") {
 		return lockedHash
 	}
-	for name, hash := range r {
-		if strings.EqualFold(name, "Password") {
-			return hash
-		}
+	if r.table.password != "" {
+		return r.get(r.table.password)
 	}
-	if hash := r["authentication_string"]; isHash(hash) {
+	if hash := r.get("authentication_string"); isHash(hash) {
 		return hash
 	}
 	return lockedHash
 }
 
-func (r record) access() (p Privileges) {
-	for i := range privilegeNames {
-		if strings.EqualFold(r[privilegeNames[i].column], "Y") {
-			p |= 1 << i
-		}
-	}
-	return p
-}
-
-func eachRecord(s Source, table string, each func(r record)) error {
-	return s.Rows(table, func(names []string, row []values.Value) error {
-		r := make(record, len(row))
-		for i := range row {
-			r[names[i]] = string(row[i].Text(nil))
-		}
-		each(r)
-		return nil
-	})
-}
-
 // Load reads the grant tables. The parameter `before` is the snapshot that preceded an account management statement, or
-// nil for a full reload as by FLUSH PRIVILEGES.
+// nil for a full reload as by FLUSH PRIVILEGES. The result shares the lists of unchanged tables with that snapshot.
 func Load(s Source, before *Accounts, p personality.Personality) (*Accounts, error) {
-	a := &Accounts{loadOrder: map[string]int{}, personality: p}
-	routines := map[string][]objectGrant{}
-	readers := []struct {
-		table string
-		read  func(r record)
-	}{
-		{"user", a.readUser},
-		{"db", func(r record) { a.schemas = append(a.schemas, schemaGrant{r["Host"], r["User"], r["Db"], r.access()}) }},
-		{"host", func(r record) { a.hosts = append(a.hosts, schemaGrant{r["Host"], "", r["Db"], r.access()}) }},
-		{"tables_priv", func(r record) {
-			a.tables = append(a.tables, objectGrant{host: r["Host"], user: r["User"], schema: r["Db"], name: r["Table_name"],
-				access: parsePrivilegeSet(r["Table_priv"]), grantor: r["Grantor"]})
-		}},
-		{"columns_priv", a.readColumn},
-		{"procs_priv", func(r record) {
-			kind := strings.ToUpper(r["Routine_type"])
-			routines[kind] = append(routines[kind], objectGrant{host: r["Host"], user: r["User"], schema: r["Db"], name: strings.ToLower(r["Routine_name"]),
-				function: kind == "FUNCTION", access: parsePrivilegeSet(r["Proc_priv"]), grantor: r["Grantor"]})
-		}},
-		{"proxies_priv", func(r record) {
-			a.proxies = append(a.proxies, proxyGrant{r["Host"], r["User"], r["Proxied_host"], r["Proxied_user"], r["With_grant"] != "0"})
-		}},
-		{"role_edges", func(r record) {
-			a.memberships = append(a.memberships, membership{r.name("FROM_"), r.name("TO_"), r["WITH_ADMIN_OPTION"] == "Y"})
-		}},
-		{"default_roles", func(r record) {
-			a.defaultRoles = append(a.defaultRoles, membership{role: r.name("DEFAULT_ROLE_"), member: r.name("")})
-		}},
-		{"global_grants", func(r record) {
-			a.dynamic = append(a.dynamic, dynamicGrant{r.name(""), strings.ToUpper(r["PRIV"]), r["WITH_GRANT_OPTION"] == "Y"})
-		}},
+	a := &Accounts{}
+	if before != nil {
+		*a = *before
 	}
-	for _, t := range readers {
-		if !p.HasRoles() && slices.Contains(RoleTables, t.table) {
-			continue
-		}
-		if err := eachRecord(s, t.table, t.read); err != nil {
-			return nil, err
+	origins := a.origins
+	a.personality, a.mandatory, a.origins = p, nil, map[string]uint64{}
+	tables := map[string]*Table{}
+	for _, name := range append([]string{"user", "db", "host", "tables_priv", "columns_priv", "procs_priv", "proxies_priv"}, RoleTables...) {
+		if p.HasRoles() || !slices.Contains(RoleTables, name) {
+			t, err := s.Table(name)
+			if err != nil {
+				return nil, err
+			}
+			tables[name], a.origins[name] = t, t.identity()
 		}
 	}
-	slices.SortStableFunc(a.users, func(x, y userRow) int {
-		return cmp.Compare(specificity(y.Host, y.User), specificity(x.Host, x.User))
-	})
-	order := func(x, y schemaGrant) int {
-		return cmp.Compare(specificity(y.host, y.schema, y.user), specificity(x.host, x.schema, x.user))
+	changed := func(name string) bool { return origins == nil || origins[name] != a.origins[name] }
+	if changed("user") {
+		a.users, a.byUser.users = readRows(tables["user"], a.readUser), nil
+		a.users = sortByRank(a.users, func(u *userRow) uint64 { return uint64(specificity(u.Host, u.User)) })
 	}
-	a.tables = a.orderGrants(a.tables, "TABLE", before)
-	for _, kind := range []string{"PROCEDURE", "FUNCTION"} {
-		a.routines = append(a.routines, a.orderGrants(routines[kind], kind, before)...)
+	if changed("db") {
+		a.schemas, a.byUser.schemas = a.readSchemaGrants(tables["db"]), nil
 	}
-	for i := range a.tables {
-		t := &a.tables[i]
-		t.columns = sortByHashOrder(t.columns, collation.ByName("utf8_general_ci"), func(c *columnGrant) string { return c.name })
+	if changed("host") {
+		a.hosts = a.readSchemaGrants(tables["host"])
 	}
-	slices.SortStableFunc(a.proxies, func(x, y proxyGrant) int {
-		return cmp.Compare(specificity(y.proxiedHost, y.proxiedUser), specificity(x.proxiedHost, x.proxiedUser))
-	})
-	slices.SortStableFunc(a.schemas, order)
-	slices.SortStableFunc(a.hosts, order)
+	if changed("tables_priv") || changed("columns_priv") {
+		a.readTableGrants(tables["tables_priv"], tables["columns_priv"])
+	}
+	if changed("procs_priv") {
+		a.readRoutineGrants(tables["procs_priv"])
+	}
+	if changed("proxies_priv") {
+		a.proxies = readRows(tables["proxies_priv"], func(r record) proxyGrant {
+			return proxyGrant{r.get("Host"), r.get("User"), r.get("Proxied_host"), r.get("Proxied_user"), r.get("With_grant") != "0"}
+		})
+		a.proxies = sortByRank(a.proxies, func(g *proxyGrant) uint64 { return uint64(specificity(g.proxiedHost, g.proxiedUser)) })
+	}
+	if changed("role_edges") {
+		a.byUser.memberships = nil
+		a.memberships = readRows(tables["role_edges"], func(r record) membership {
+			return membership{r.name("FROM_"), r.name("TO_"), r.get("WITH_ADMIN_OPTION") == "Y"}
+		})
+	}
+	if changed("default_roles") {
+		a.defaultRoles = readRows(tables["default_roles"], func(r record) membership {
+			return membership{role: r.name("DEFAULT_ROLE_"), member: r.name("")}
+		})
+	}
+	if changed("global_grants") {
+		a.dynamic = readRows(tables["global_grants"], func(r record) dynamicGrant {
+			return dynamicGrant{r.name(""), strings.ToUpper(r.get("PRIV")), r.get("WITH_GRANT_OPTION") == "Y"}
+		})
+	}
+	a.addIndexes()
 	return a, nil
 }
 
-func (a *Accounts) readUser(r record) {
-	a.users = append(a.users, userRow{Login{
-		User: r["User"], Host: r["Host"], Password: r.passwordHash(), Plugin: r["plugin"], AuthString: r["authentication_string"],
-		TLS:          TLSRequirement{r["ssl_type"], r["ssl_cipher"], r["x509_issuer"], r["x509_subject"]},
+func readRows[T any](t *Table, read func(record) T) []T {
+	rows := make([]T, t.count())
+	for i := range rows {
+		rows[i] = read(t.record(i))
+	}
+	return rows
+}
+
+// sortByRank returns the rows from the highest rank to the lowest. Rows of equal rank keep their order.
+func sortByRank[T any](rows []T, rank func(*T) uint64) []T {
+	byRank := map[uint64][]int32{}
+	for i := range rows {
+		r := rank(&rows[i])
+		byRank[r] = append(byRank[r], int32(i))
+	}
+	sorted := make([]T, 0, len(rows))
+	for _, r := range slices.Backward(slices.Sorted(maps.Keys(byRank))) {
+		for _, i := range byRank[r] {
+			sorted = append(sorted, rows[i])
+		}
+	}
+	return sorted
+}
+
+// readSchemaGrants reads mysql.db or mysql.host.
+func (a *Accounts) readSchemaGrants(t *Table) []schemaGrant {
+	rows := readRows(t, func(r record) schemaGrant { return schemaGrant{r.get("Host"), r.get("User"), r.get("Db"), r.access()} })
+	return sortByRank(rows, func(g *schemaGrant) uint64 { return uint64(specificity(g.host, g.schema, g.user)) })
+}
+
+func (a *Accounts) readTableGrants(tables, columns *Table) {
+	keyOf := func(r record) [4]string {
+		return [...]string{r.get("Host"), r.get("User"), r.get("Db"), r.get("Table_name")}
+	}
+	columnsOf := map[[4]string][]columnGrant{}
+	for i := range columns.count() {
+		r := columns.record(i)
+		key := keyOf(r)
+		columnsOf[key] = append(columnsOf[key], columnGrant{r.get("Column_name"), parsePrivilegeSet(r.get("Column_priv"))})
+	}
+	general := collation.ByName("utf8_general_ci")
+	grants := readRows(tables, func(r record) objectGrant {
+		key := keyOf(r)
+		return objectGrant{host: key[0], user: key[1], schema: key[2], name: key[3], access: parsePrivilegeSet(r.get("Table_priv")), grantor: r.get("Grantor"),
+			columns: sortByHashOrder(columnsOf[key], general, func(c *columnGrant) string { return c.name })}
+	})
+	order := loadOrder{}
+	a.tables = order.arrange(grants, a.tableOrder)
+	a.tableOrder, a.byUser.tables = order, nil
+}
+
+func (a *Accounts) readRoutineGrants(t *Table) {
+	byKind := map[string][]objectGrant{}
+	for i := range t.count() {
+		r := t.record(i)
+		kind := strings.ToUpper(r.get("Routine_type"))
+		byKind[kind] = append(byKind[kind], objectGrant{host: r.get("Host"), user: r.get("User"), schema: r.get("Db"), name: strings.ToLower(r.get("Routine_name")),
+			function: kind == "FUNCTION", access: parsePrivilegeSet(r.get("Proc_priv")), grantor: r.get("Grantor")})
+	}
+	order := loadOrder{}
+	a.routines = append(order.arrange(byKind["PROCEDURE"], a.routineOrder), order.arrange(byKind["FUNCTION"], a.routineOrder)...)
+	a.routineOrder, a.byUser.routines = order, nil
+}
+
+func (a *Accounts) readUser(r record) userRow {
+	u := userRow{Login{
+		User: r.get("User"), Host: r.get("Host"), Password: r.passwordHash(), Plugin: r.get("plugin"), AuthString: r.get("authentication_string"),
+		TLS:          TLSRequirement{r.get("ssl_type"), r.get("ssl_cipher"), r.get("x509_issuer"), r.get("x509_subject")},
 		QuestionsMax: r.number("max_questions"), UpdatesMax: r.number("max_updates"),
 		ConnectionsMax: r.number("max_connections"), UserConnectionsMax: r.number("max_user_connections"),
-	}, r.access() & a.globalPrivileges()})
-	if _, hasState := r["account_locked"]; hasState && a.personality.HasRoles() {
-		r.readState(&a.users[len(a.users)-1].Login)
+	}, r.access() & a.globalPrivileges()}
+	if r.has("account_locked") && a.personality.HasRoles() {
+		r.readState(&u.Login)
 	}
+	return u
 }
 
 // readState reads the columns that MySQL 8 has in mysql.user. A dump of that table may bring partial revokes or further
 // authentication factors. They are not enforced, so such an account counts as locked.
 func (r record) readState(l *Login) {
-	l.attributes = r[attributesColumn]
-	l.Password, l.Expired = cmp.Or(r["Password"], l.AuthString), r["password_expired"] == "Y"
-	l.Locked = r["account_locked"] == "Y" || l.hasUnenforcedAttributes()
-	l.HasLifetime, l.LifetimeDays = r[lifetimeColumn] != "", r.number(lifetimeColumn)
-	if changed, err := time.ParseInLocation(time.DateTime, r[passwordChangedColumn], time.Local); err == nil {
+	l.attributes = r.get(attributesColumn)
+	l.Password, l.Expired = cmp.Or(r.get("Password"), l.AuthString), r.get("password_expired") == "Y"
+	l.Locked = r.get("account_locked") == "Y" || l.hasUnenforcedAttributes()
+	l.HasLifetime, l.LifetimeDays = r.get(lifetimeColumn) != "", r.number(lifetimeColumn)
+	if changed, err := time.ParseInLocation(time.DateTime, r.get(passwordChangedColumn), time.Local); err == nil {
 		l.PasswordChanged = uint32(changed.Unix())
-	}
-}
-
-// readColumn adds a column privilege to its table grant, which must have been read already.
-func (a *Accounts) readColumn(r record) {
-	for i := range a.tables {
-		t := &a.tables[i]
-		if t.host == r["Host"] && t.user == r["User"] && t.schema == r["Db"] && t.name == r["Table_name"] {
-			t.columns = append(t.columns, columnGrant{r["Column_name"], parsePrivilegeSet(r["Column_priv"])})
-			return
-		}
 	}
 }
 
 // Login returns the account that matches a user and a host, or nil. ip may be empty.
 func (a *Accounts) Login(name, host, ip string) *Login {
-	for i := range a.users {
-		u := &a.users[i]
-		if (u.User == "" || u.User == name) && matchHost(host, ip, u.Host) {
-			return &u.Login
-		}
+	if i := a.byUser.users.first(name, func(i int32) bool { return matchHost(host, ip, a.users[i].Host) }); i >= 0 {
+		return &a.users[i].Login
 	}
 	return nil
 }
@@ -230,12 +248,17 @@ func (a *Accounts) Login(name, host, ip string) *Login {
 // Admits reports whether any account may connect from a host. If there is no such account, clients are refused before
 // authentication.
 func (a *Accounts) Admits(host, ip string) bool {
-	return slices.ContainsFunc(a.users, func(u userRow) bool { return matchHost(host, ip, u.Host) })
+	for i := range slices.Backward(a.users) { // the widest patterns come last
+		if matchHost(host, ip, a.users[i].Host) {
+			return true
+		}
+	}
+	return false
 }
 
 func (a *Accounts) findUser(name, host string) *userRow {
-	for i := range a.users {
-		if a.users[i].User == name && strings.EqualFold(a.users[i].Host, host) {
+	for _, i := range a.byUser.users[name] {
+		if strings.EqualFold(a.users[i].Host, host) {
 			return &a.users[i]
 		}
 	}

@@ -28,7 +28,7 @@ func (a *Accounts) bringsSystemUser(role Name) bool {
 
 // availableRoles returns the roles that an account may activate.
 func (a *Accounts) availableRoles(member Name) []Name {
-	roles := rolesOf(member, a.memberships)
+	roles := a.grantedRoles(member)
 	for _, role := range a.mandatoryRoles() {
 		if !slices.Contains(roles, role) {
 			roles = append(roles, role)

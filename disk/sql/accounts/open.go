@@ -24,15 +24,18 @@ func (l *Login) usesPassword() bool {
 // Privileged means having an administrative privilege, or any privilege within one of the schemas. The parameter
 // `guarded` may name a user whose clients are authenticated by the caller.
 func (a *Accounts) Logins(schemas []string, guarded string) (login, open bool) {
+	mandatory, hasDynamic := slices.Clip(a.mandatoryRoles()), map[Name]bool{}
+	for _, g := range a.dynamic {
+		hasDynamic[g.to] = true
+	}
 	for i := range a.users {
 		u := &a.users[i]
 		if u.NeedsCredentials() || guarded != "" && u.User == guarded {
 			login = login || !u.Locked
 			continue
 		}
-		for _, n := range a.withInherited(append(a.mandatoryRoles(), Name{u.User, strings.ToLower(u.Host)})) {
-			open = open || (u.access|a.find(n).access)&administrative != 0 || slices.ContainsFunc(schemas, func(s string) bool { return a.isGranted(n.User, s) }) ||
-				slices.ContainsFunc(a.dynamic, func(g dynamicGrant) bool { return g.to == n })
+		for _, n := range a.withInherited(append(mandatory, Name{u.User, strings.ToLower(u.Host)})) {
+			open = open || (u.access|a.find(n).access)&administrative != 0 || slices.ContainsFunc(schemas, func(s string) bool { return a.isGranted(n.User, s) }) || hasDynamic[n]
 		}
 	}
 	return login, open
@@ -40,7 +43,8 @@ func (a *Accounts) Logins(schemas []string, guarded string) (login, open bool) {
 
 // isGranted reports whether a user name has privileges within a schema, from any host.
 func (a *Accounts) isGranted(user, schema string) bool {
-	return slices.ContainsFunc(a.schemas, func(g schemaGrant) bool {
-		return (g.user == user || g.user == "") && g.access != 0 && (g.schema == "" || matchWildcard(schema, g.schema))
-	}) || slices.ContainsFunc(a.tables, func(g objectGrant) bool { return g.user == user && g.schema == schema })
+	return a.byUser.schemas.first(user, func(i int32) bool {
+		g := &a.schemas[i]
+		return g.access != 0 && (g.schema == "" || matchWildcard(schema, g.schema))
+	}) >= 0 || slices.ContainsFunc(a.byUser.tables[user], func(i int32) bool { return a.tables[i].schema == schema })
 }

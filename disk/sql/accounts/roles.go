@@ -30,11 +30,21 @@ func rolesOf(member Name, among []membership) (roles []Name) {
 	return roles
 }
 
+// grantedRoles returns the roles that are granted to an account itself.
+func (a *Accounts) grantedRoles(member Name) (roles []Name) {
+	for _, i := range a.byUser.memberships[member.User] {
+		if m := &a.memberships[i]; m.member == member {
+			roles = append(roles, m.role)
+		}
+	}
+	return roles
+}
+
 // withInherited returns the existing roles of a list, and all roles that are granted to them at any depth.
 func (a *Accounts) withInherited(roles []Name) (all []Name) {
 	for pending := slices.Clone(roles); len(pending) > 0; pending = pending[1:] {
 		if n := pending[0]; !slices.Contains(all, n) && a.find(n) != nil {
-			all, pending = append(all, n), append(pending, rolesOf(n, a.memberships)...)
+			all, pending = append(all, n), append(pending, a.grantedRoles(n)...)
 		}
 	}
 	return all

@@ -135,43 +135,45 @@ func (r *SecurityContext) lookupOwn(schema string, matches func(schema, pattern 
 		return r.Global
 	}
 	a := r.accounts
-	for i := range a.schemas {
-		s := &a.schemas[i]
-		if s.user != "" && s.user != r.name || !matchHost(r.clientHost, r.ip, s.host) || !matches(schema, s.schema) {
-			continue
-		}
-		if s.host != "" {
-			return r.Global | s.access
-		}
-		for j := range a.hosts { // an empty host in mysql.db defers to mysql.host
-			if h := &a.hosts[j]; matchHost(r.clientHost, r.ip, h.host) && matches(schema, h.schema) {
-				return r.Global | s.access&h.access
-			}
-		}
+	i := a.byUser.schemas.first(r.name, func(i int32) bool {
+		return matchHost(r.clientHost, r.ip, a.schemas[i].host) && matches(schema, a.schemas[i].schema)
+	})
+	if i < 0 {
 		return r.Global
+	}
+	s := &a.schemas[i]
+	if s.host != "" {
+		return r.Global | s.access
+	}
+	for j := range a.hosts { // an empty host in mysql.db defers to mysql.host
+		if h := &a.hosts[j]; matchHost(r.clientHost, r.ip, h.host) && matches(schema, h.schema) {
+			return r.Global | s.access&h.access
+		}
 	}
 	return r.Global
 }
 
 func (r *SecurityContext) findTableGrant(schema, name string) *objectGrant {
-	return r.findObjectGrant(r.accounts.tables, schema, false, func(table string) bool { return table == name })
+	return r.findObjectGrant(r.accounts.tables, r.accounts.byUser.tables, schema, false, func(table string) bool { return table == name })
 }
 
 // findObjectGrant returns the grant for a table or routine. The most specific host wins, and the roles add theirs.
-func (r *SecurityContext) findObjectGrant(of []objectGrant, schema string, function bool, called func(name string) bool) *objectGrant {
+func (r *SecurityContext) findObjectGrant(of []objectGrant, byUser userIndex, schema string, function bool, called func(name string) bool) *objectGrant {
 	var best *objectGrant
-	for i := range of {
+	for _, i := range byUser[r.name] {
 		o := &of[i]
-		if o.user != r.name || o.schema != schema || !called(o.name) || o.function != function || !matchHost(r.clientHost, r.ip, o.host) {
+		if o.schema != schema || !called(o.name) || o.function != function || !matchHost(r.clientHost, r.ip, o.host) {
 			continue
 		}
 		if best == nil || specificity(o.host) > specificity(best.host) {
 			best = o
 		}
 	}
-	for i := 0; len(r.roles) > 0 && i < len(of); i++ {
-		if o := &of[i]; o.schema == schema && called(o.name) && o.function == function && r.hasRole(o.user, o.host) {
-			best = best.united(o)
+	for _, role := range r.roles {
+		for _, i := range byUser[role.User] {
+			if o := &of[i]; o.schema == schema && called(o.name) && o.function == function && strings.EqualFold(o.host, role.Host) {
+				best = best.united(o)
+			}
 		}
 	}
 	return best
@@ -205,7 +207,7 @@ func (r *SecurityContext) OnColumn(schema, table, name string) Privileges {
 // OnRoutine returns the privileges on a function or procedure.
 func (r *SecurityContext) OnRoutine(schema, name string, function bool) Privileges {
 	all := r.OnSchema(schema)
-	if o := r.findObjectGrant(r.accounts.routines, schema, function, func(routine string) bool { return strings.EqualFold(routine, name) }); o != nil && !r.unrestricted {
+	if o := r.findObjectGrant(r.accounts.routines, r.accounts.byUser.routines, schema, function, func(routine string) bool { return strings.EqualFold(routine, name) }); o != nil && !r.unrestricted {
 		all |= o.access
 	}
 	return all
@@ -232,13 +234,21 @@ func (r *SecurityContext) CanUseSchema(schema string) bool {
 	if r.lookupSchema(schema)&schemaPrivileges != 0 {
 		return true
 	}
-	return r.hasGrantIn(r.accounts.tables, schema) || r.hasGrantIn(r.accounts.routines, schema)
+	a := r.accounts
+	return r.hasGrantIn(a.tables, a.byUser.tables, schema) || r.hasGrantIn(a.routines, a.byUser.routines, schema)
 }
 
-func (r *SecurityContext) hasGrantIn(of []objectGrant, schema string) bool {
-	for i := range of {
-		if o := &of[i]; o.schema == schema && (o.user == r.name && matchHost(r.clientHost, r.ip, o.host) || r.hasRole(o.user, o.host)) {
+func (r *SecurityContext) hasGrantIn(of []objectGrant, byUser userIndex, schema string) bool {
+	for _, i := range byUser[r.name] {
+		if of[i].schema == schema && matchHost(r.clientHost, r.ip, of[i].host) {
 			return true
+		}
+	}
+	for _, role := range r.roles {
+		for _, i := range byUser[role.User] {
+			if of[i].schema == schema && strings.EqualFold(of[i].host, role.Host) {
+				return true
+			}
 		}
 	}
 	return false
