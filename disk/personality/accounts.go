@@ -41,3 +41,13 @@ func (p Personality) HasRevisedPrivileges() bool { return p == MySQL84 }
 
 // SkipGrantsSkipsNetworking reports whether skip-grant-tables implies skip-networking.
 func (p Personality) SkipGrantsSkipsNetworking() bool { return p == MySQL84 }
+
+// HasNetworkPrefixes reports whether an account's host may be written as 10.0.0.0/8. A netmask must then be contiguous, and
+// addresses and networks take precedence over names.
+func (p Personality) HasNetworkPrefixes() bool { return p == MySQL84 }
+
+// RanksLoneWildcardLast reports whether a pattern such as %.example.com takes precedence over %.
+func (p Personality) RanksLoneWildcardLast() bool { return p == MySQL84 }
+
+// UsesHostTable reports whether an empty host in mysql.db defers to mysql.host. Otherwise it matches any host.
+func (p Personality) UsesHostTable() bool { return p == MySQL55 }

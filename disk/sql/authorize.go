@@ -118,6 +118,9 @@ func (s *Session) runAsDefiner(definer string, may func(r *accounts.SecurityCont
 	if err := may(r); err != nil {
 		return err
 	}
+	if !r.IsAccount(d.User, d.Host) {
+		d.Host, definer = r.Limits().Host, r.Account()
+	}
 	before, known, account := s.calls.definer, s.privileges, s.evalSession.Account
 	s.calls.definer, s.privileges, s.evalSession.Account = d, privilegeCache{checker: &privilege.Checker{Personality: s.server.Personality(), SecurityContext: r}}, definer
 	defer func() { s.calls.definer, s.privileges, s.evalSession.Account = before, known, account }()

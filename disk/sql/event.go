@@ -209,7 +209,13 @@ func (s *Server) LockEvents(change func() error) error {
 // RunEvent runs an event in a new session, as the event's definer.
 func (s *Server) RunEvent(d *programs.EventDefinition, say func(what any)) error {
 	user, from := programs.SplitDefiner(d.Definer)
-	own, err := s.Connect(&Client{ID: s.NextID(), User: user, Host: from, AccountUser: user, AccountHost: from, Schema: d.Schema, runsEvent: true}, nil)
+	accountHost := from
+	if a := s.accounts.Load(); a != nil {
+		if l := a.Definer(user, from); l != nil {
+			accountHost = l.Host
+		}
+	}
+	own, err := s.Connect(&Client{ID: s.NextID(), User: user, Host: from, AccountUser: user, AccountHost: accountHost, Schema: d.Schema, runsEvent: true}, nil)
 	if err != nil {
 		return err
 	}

@@ -129,7 +129,7 @@ func changeAccounts[T ast.Statement](s *Session, q T, needs accounts.Privileges,
 // execGrant executes GRANT and REVOKE.
 func (s accountChange) execGrant(q *ast.Grant) error {
 	var needs accounts.Privileges
-	if q.Revoke && q.All && q.Name == "" && q.Proxy == nil { // REVOKE ALL PRIVILEGES, GRANT OPTION
+	if q.RevokesEverything() {
 		needs = accounts.Update
 	}
 	return changeAccounts(s.session, q, needs, (*accounts.Accounts).Grant)

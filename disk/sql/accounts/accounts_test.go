@@ -215,7 +215,7 @@ func TestPatterns(t *testing.T) {
 		{"localhost", "", "", true},
 		{"localhost", "", "127.0.0.1", false},
 	} {
-		if got := matchHost(c.host, c.ip, c.pattern); got != c.want {
+		if got := new(Accounts).matchHost(c.host, c.ip, c.pattern); got != c.want {
 			t.Errorf("%s %s from %s: %v", c.pattern, c.host, c.ip, got)
 		}
 	}

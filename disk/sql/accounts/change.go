@@ -57,6 +57,12 @@ func (o *objectGrant) key(nameColumn string) map[string]string {
 	return k
 }
 
+func (o *objectGrant) columnKey(column string) map[string]string {
+	k := o.key("Table_name")
+	k["Column_name"] = column
+	return k
+}
+
 func routineType(function bool) string {
 	if function {
 		return "FUNCTION"
@@ -199,10 +205,13 @@ func (a *Accounts) accountRows(name, host string) (rows []Change) {
 		if t := &a.tables[i]; own(t.user, t.host) {
 			rows = append(rows, Change{Table: "tables_priv", Key: t.key("Table_name")})
 			for _, c := range t.columns {
-				k := t.key("Table_name")
-				k["Column_name"] = c.name
-				rows = append(rows, Change{Table: "columns_priv", Key: k})
+				rows = append(rows, Change{Table: "columns_priv", Key: t.columnKey(c.name)})
 			}
+		}
+	}
+	for _, row := range a.unused {
+		if own(row.Key["User"], row.Key["Host"]) {
+			rows = append(rows, Change{Table: row.Table, Key: maps.Clone(row.Key)})
 		}
 	}
 	for i := range a.routines {

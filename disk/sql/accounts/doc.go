@@ -16,6 +16,6 @@
 //
 // # Invariants
 //
-//  1. If several accounts match a client, this package chooses the same one as MySQL 5.5.9.
+//  1. If several accounts match a client, this package chooses the same one as MySQL (hosts.go).
 //  2. Errors and the output of SHOW GRANTS match MySQL 5.5.9, including the order of lines (hashorder.go).
 package accounts

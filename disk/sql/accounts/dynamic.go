@@ -88,7 +88,15 @@ func (r *SecurityContext) CheckSystemUsers(names ...Name) error {
 
 // CheckOwner requires SYSTEM_USER for changing an object whose definer has that privilege, or a role that has it.
 func (r *SecurityContext) CheckOwner(definer Name) error {
-	return r.CheckSystemUsers(r.accounts.withInherited([]Name{definer})...)
+	return r.CheckSystemUsers(r.accounts.withInherited(r.accounts.definerNames(definer.User, definer.Host))...)
+}
+
+// definerNames returns the name of a definer's account, if it has one.
+func (a *Accounts) definerNames(user, host string) []Name {
+	if l := a.Definer(user, host); l != nil {
+		return []Name{NewName(l.User, l.Host)}
+	}
+	return nil
 }
 
 func (a *Accounts) hasSystemUser(names []Name) bool {
@@ -123,9 +131,9 @@ func (r *SecurityContext) CheckDefiner(user, host string) error {
 	}
 	err := r.RequireGlobalOr(Super, SetAnyDefiner)
 	if err == nil && r.accounts.findUser(user, host) == nil {
-		return r.RequireGlobalOr(Super, nonexistentDefiner)
+		err = r.RequireGlobalOr(Super, nonexistentDefiner)
 	}
-	return cmp.Or(err, r.CheckSystemUsers(NewName(user, host)))
+	return cmp.Or(err, r.CheckSystemUsers(r.accounts.definerNames(user, host)...))
 }
 
 func requestedDynamic(s *ast.Grant) []string {

@@ -22,7 +22,7 @@ func (a *Accounts) Grant(s *ast.Grant, by *Grantor) (changes []Change, err error
 	switch {
 	case s.Roles != nil:
 		return a.grantRoles(s, by)
-	case s.Dynamic != nil && s.Schema != "*":
+	case s.Dynamic != nil && !s.Global:
 		return nil, errno.New(errno.IllegalPrivilegeLevel, s.Dynamic[0])
 	case s.Proxy != nil:
 		if err := a.checkGrantProxy(by, s.Proxy.User, strings.ToLower(s.Proxy.Host)); err != nil && !s.Proxy.Current {
@@ -32,7 +32,7 @@ func (a *Accounts) Grant(s *ast.Grant, by *Grantor) (changes []Change, err error
 			return nil, err
 		}
 		one = func(name, host string) ([]Change, error) { return a.grantProxy(s, by, name, host) }
-	case s.Revoke && s.All && s.Name == "": // REVOKE ALL PRIVILEGES, GRANT OPTION applies to all levels
+	case s.RevokesEverything():
 		return a.revokeAll(s, by)
 	default:
 		if one, err = a.resolveGrantLevel(s, by); err != nil {
@@ -80,17 +80,17 @@ func (a *Accounts) resolveGrantLevel(s *ast.Grant, by *Grantor) (func(name, host
 	if schema == "" {
 		schema = by.Schema
 	}
-	if schema == "" {
+	if schema == "" && !s.Global {
 		return nil, errno.New(errno.NoDbError)
 	}
 	switch {
-	case s.Name == "*" && s.Kind.IsRoutine():
+	case s.AllObjects && s.Kind.IsRoutine():
 		return nil, errno.New(errno.IllegalGrantForTable)
-	case schema == "*":
+	case s.Global:
 		return func(name, host string) ([]Change, error) {
 			return a.grantDynamic(s, by.Context, NewName(name, host)), nil
 		}, a.checkGlobalGrant(s, by)
-	case s.Name == "*":
+	case s.AllObjects:
 		wanted := requestedPrivileges(s, schemaPrivileges)
 		if wanted&^schemaPrivileges != 0 {
 			return nil, errno.New(errno.WrongUsage, "DB GRANT", "GLOBAL PRIVILEGES")
@@ -157,9 +157,6 @@ func (a *Accounts) checkTableGrant(s *ast.Grant, by *Grantor, schema string) err
 	if s.Revoke { // privileges outlive their table and its columns
 		return by.checkHoldsOnTable(s, wanted|GrantOption, schema)
 	}
-	if strings.HasSuffix(s.Name, " ") { // the grant tables would store another table's name
-		return errno.New(errno.WrongTableName, s.Name)
-	}
 	if !by.Context.CanSeeTable(schema, s.Name) { // the error must not reveal which tables and columns exist
 		return by.checkHoldsOnTable(s, wanted|GrantOption, schema)
 	}
@@ -222,7 +219,7 @@ func (a *Accounts) checkGrantProxy(g *Grantor, as, from string) error {
 		return nil
 	}
 	for _, p := range a.proxies {
-		if p.withGrant && (p.user == "" || p.user == r.name) && matchHost(r.clientHost, r.ip, p.host) &&
+		if p.withGrant && (p.user == "" || p.user == r.name) && r.comesFrom(p.host) &&
 			(p.proxiedUser == "" || p.proxiedUser == as) && (p.proxiedHost == "" || matchWildcard(from, strings.ToLower(p.proxiedHost))) {
 			return nil
 		}
@@ -236,7 +233,7 @@ func (a *Accounts) grantUser(s *ast.Grant, by *Grantor, u *ast.User, name, host 
 	if s.Revoke && old == nil {
 		return nil, errno.New(errno.NonexistingGrant, name, host)
 	}
-	if s.Revoke && s.Schema != "*" {
+	if s.Revoke && !s.Global {
 		return nil, nil
 	}
 	if old == nil && !a.personality.GrantCreatesUsers() {
@@ -255,7 +252,7 @@ func (a *Accounts) grantUser(s *ast.Grant, by *Grantor, u *ast.User, name, host 
 	if err != nil {
 		return nil, err
 	}
-	if s.Schema == "*" && s.Proxy == nil && !grantsOnlyDynamic(s) {
+	if s.Global && s.Proxy == nil && !grantsOnlyDynamic(s) {
 		setPrivilegeColumns(set, requestedPrivileges(s, a.globalPrivileges()), s.Revoke)
 	}
 	if s.Proxy != nil && s.Option {
@@ -380,9 +377,7 @@ func (a *Accounts) grantTable(s *ast.Grant, by *Grantor, db, name, host string) 
 		if columns[c] == before[c] {
 			continue
 		}
-		k := row.key("Table_name")
-		k["Column_name"] = c
-		change := Change{"columns_priv", k, nil}
+		change := Change{"columns_priv", row.columnKey(c), nil}
 		if columns[c] != 0 {
 			change.Set = map[string]string{"Column_priv": columns[c].formatSet()}
 		}

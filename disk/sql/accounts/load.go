@@ -27,6 +27,7 @@ type Accounts struct {
 	tables   []objectGrant
 	routines []objectGrant
 	proxies  []proxyGrant
+	unused   []Change // rows of mysql.tables_priv and mysql.columns_priv that grant nothing
 	byUser   indexes
 
 	tableOrder, routineOrder loadOrder
@@ -108,7 +109,7 @@ func Load(s Source, before *Accounts, p personality.Personality) (*Accounts, err
 	changed := func(name string) bool { return origins == nil || origins[name] != a.origins[name] }
 	if changed("user") {
 		a.users, a.byUser.users = readRows(tables["user"], a.readUser), nil
-		a.users = sortByRank(a.users, func(u *userRow) uint64 { return uint64(specificity(u.Host, u.User)) })
+		a.users = sortByRank(a.users, func(u *userRow) uint64 { return a.rank(u.Host, u.User) })
 	}
 	if changed("db") {
 		a.schemas, a.byUser.schemas = a.readSchemaGrants(tables["db"]), nil
@@ -126,7 +127,7 @@ func Load(s Source, before *Accounts, p personality.Personality) (*Accounts, err
 		a.proxies = readRows(tables["proxies_priv"], func(r record) proxyGrant {
 			return proxyGrant{r.get("Host"), r.get("User"), r.get("Proxied_host"), r.get("Proxied_user"), r.get("With_grant") != "0"}
 		})
-		a.proxies = sortByRank(a.proxies, func(g *proxyGrant) uint64 { return uint64(specificity(g.proxiedHost, g.proxiedUser)) })
+		a.proxies = sortByRank(a.proxies, func(g *proxyGrant) uint64 { return a.rank(g.proxiedHost, g.proxiedUser) })
 	}
 	if changed("role_edges") {
 		a.byUser.memberships = nil
@@ -175,7 +176,7 @@ func sortByRank[T any](rows []T, rank func(*T) uint64) []T {
 // readSchemaGrants reads mysql.db or mysql.host.
 func (a *Accounts) readSchemaGrants(t *Table) []schemaGrant {
 	rows := readRows(t, func(r record) schemaGrant { return schemaGrant{r.get("Host"), r.get("User"), r.get("Db"), r.access()} })
-	return sortByRank(rows, func(g *schemaGrant) uint64 { return uint64(specificity(g.host, g.schema, g.user)) })
+	return sortByRank(rows, func(g *schemaGrant) uint64 { return a.rank(g.host, g.schema, g.user) })
 }
 
 func (a *Accounts) readTableGrants(tables, columns *Table) {
@@ -189,11 +190,36 @@ func (a *Accounts) readTableGrants(tables, columns *Table) {
 		columnsOf[key] = append(columnsOf[key], columnGrant{r.get("Column_name"), parsePrivilegeSet(r.get("Column_priv"))})
 	}
 	general := collation.ByName("utf8_general_ci")
-	grants := readRows(tables, func(r record) objectGrant {
+	grants := make([]objectGrant, 0, tables.count())
+	a.unused = nil
+	for i := range tables.count() {
+		r := tables.record(i)
 		key := keyOf(r)
-		return objectGrant{host: key[0], user: key[1], schema: key[2], name: key[3], access: parsePrivilegeSet(r.get("Table_priv")), grantor: r.get("Grantor"),
-			columns: sortByHashOrder(columnsOf[key], general, func(c *columnGrant) string { return c.name })}
-	})
+		t := objectGrant{host: key[0], user: key[1], schema: key[2], name: key[3], access: parsePrivilegeSet(r.get("Table_priv")), grantor: r.get("Grantor")}
+		summary := parsePrivilegeSet(r.get("Column_priv")) // a column privilege counts only if both tables have it
+		if summary != 0 {
+			columnsOf[key] = slices.DeleteFunc(columnsOf[key], func(c columnGrant) bool {
+				if c.access &= summary; c.access != 0 {
+					t.columns = append(t.columns, c)
+				}
+				return c.access != 0
+			})
+		}
+		if t.access == 0 && t.columns == nil {
+			a.unused = append(a.unused, Change{Table: "tables_priv", Key: t.key("Table_name")})
+			continue
+		}
+		t.columns = sortByHashOrder(t.columns, general, func(c *columnGrant) string { return c.name })
+		grants = append(grants, t)
+	}
+	for i := range columns.count() {
+		r := columns.record(i)
+		key, name := keyOf(r), r.get("Column_name")
+		if slices.ContainsFunc(columnsOf[key], func(c columnGrant) bool { return c.name == name }) {
+			t := objectGrant{host: key[0], user: key[1], schema: key[2], name: key[3]}
+			a.unused = append(a.unused, Change{Table: "columns_priv", Key: t.columnKey(name)})
+		}
+	}
 	order := loadOrder{}
 	a.tables = order.arrange(grants, a.tableOrder)
 	a.tableOrder, a.byUser.tables = order, nil
@@ -239,7 +265,7 @@ func (r record) readState(l *Login) {
 
 // Login returns the account that matches a user and a host, or nil. ip may be empty.
 func (a *Accounts) Login(name, host, ip string) *Login {
-	if i := a.byUser.users.first(name, func(i int32) bool { return matchHost(host, ip, a.users[i].Host) }); i >= 0 {
+	if i := a.byUser.users.first(name, func(i int32) bool { return a.matchHost(host, ip, a.users[i].Host) }); i >= 0 {
 		return &a.users[i].Login
 	}
 	return nil
@@ -249,7 +275,7 @@ func (a *Accounts) Login(name, host, ip string) *Login {
 // authentication.
 func (a *Accounts) Admits(host, ip string) bool {
 	for i := range slices.Backward(a.users) { // the widest patterns come last
-		if matchHost(host, ip, a.users[i].Host) {
+		if a.matchHost(host, ip, a.users[i].Host) {
 			return true
 		}
 	}

@@ -50,7 +50,7 @@ func (r *SecurityContext) CheckMandatoryRoles(roles []Name) error {
 
 // checkGrantToMandatory refuses to give SYSTEM_USER to a mandatory role.
 func (a *Accounts) checkGrantToMandatory(s *ast.Grant, by *Grantor) error {
-	brings := s.Schema == "*" && slices.Contains(requestedDynamic(s), SystemUser) ||
+	brings := s.Global && slices.Contains(requestedDynamic(s), SystemUser) ||
 		slices.ContainsFunc(s.Roles, func(role ast.Account) bool { return a.bringsSystemUser(by.nameOf(role)) })
 	for _, u := range s.Users {
 		if n := by.nameOf(u.Account); brings && !s.Revoke && slices.Contains(a.withInherited(a.mandatory), n) {

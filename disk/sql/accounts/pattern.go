@@ -1,9 +1,6 @@
 package accounts
 
-import (
-	"net/netip"
-	"strings"
-)
+import "strings"
 
 // matchWildcard reports whether a string matches a pattern with the wildcards % and _. A backslash escapes a wildcard.
 func matchWildcard(text, pattern string) bool { return matchElements(text, pattern, false) }
@@ -37,57 +34,6 @@ func matchElements(text, pattern string, textIsPattern bool) bool {
 		text, pattern = retryText, retryPattern
 	}
 	return strings.TrimLeft(pattern, "%") == ""
-}
-
-// matchHost reports whether a client matches an account's host: by name or address, with wildcards, or by network
-// and mask. An empty pattern matches any host.
-func matchHost(host, ip, pattern string) bool {
-	if pattern == "" {
-		return true
-	}
-	if network, mask, ok := strings.Cut(pattern, "/"); ok && ip != "" {
-		return inNetwork(ip, network, mask)
-	}
-	pattern = strings.ToLower(pattern)
-	return host != "" && matchWildcard(strings.ToLower(host), pattern) || ip != "" && matchWildcard(ip, pattern)
-}
-
-func inNetwork(ip, network, mask string) bool {
-	a, err := netip.ParseAddr(ip)
-	n, err2 := netip.ParseAddr(network)
-	m, err3 := netip.ParseAddr(mask)
-	if err != nil || err2 != nil || err3 != nil || !a.Unmap().Is4() || !n.Is4() || !m.Is4() {
-		return false
-	}
-	client, want, bits := a.Unmap().As4(), n.As4(), m.As4()
-	for i := range client {
-		if client[i]&bits[i] != want[i] {
-			return false
-		}
-	}
-	return true
-}
-
-// specificity ranks patterns. A pattern without a wildcard ranks highest; otherwise, the later its first wildcard, the
-// higher its rank. If several patterns are given, the first is the most significant.
-func specificity(patterns ...string) (sum uint32) {
-	const exact = 128
-	for _, p := range patterns {
-		place := uint32(0)
-		if p != "" {
-			place = exact
-		}
-		for i := 0; i < len(p); i++ {
-			if p[i] == '\\' && i+1 < len(p) {
-				i++
-			} else if p[i] == '%' || p[i] == '_' {
-				place = min(uint32(i)+1, exact-1)
-				break
-			}
-		}
-		sum = sum<<8 | place
-	}
-	return sum
 }
 
 // nextElement returns the first character of a name or a pattern, whether it is a wildcard, and what follows it.

@@ -56,18 +56,43 @@ func (r *SecurityContext) SetSchema(schema string) (changed bool) {
 	return changed
 }
 
-// ForDefiner returns the context in which an account's programs and views run, or nil if the account no longer
-// exists.
+// Definer returns the account as which a definer's programs and views run, or nil. If the definer is not an account
+// itself, that is the account of its user name that admits its host.
+func (a *Accounts) Definer(name, host string) *Login {
+	if l := a.Account(name, host); l != nil {
+		return l
+	}
+	for _, i := range a.byUser.users[name] {
+		if a.matchHost(host, addressOf(host), a.users[i].Host) {
+			return &a.users[i].Login
+		}
+	}
+	return nil
+}
+
+// addressOf returns a definer's host if it is an IPv4 address, and otherwise "".
+func addressOf(host string) string {
+	if _, ok := parseAddress(host); ok {
+		return host
+	}
+	return ""
+}
+
+// ForDefiner returns the context in which a definer's programs and views run, or nil if it has no account.
 func (r *SecurityContext) ForDefiner(name, host string) *SecurityContext {
-	u := r.accounts.findUser(name, host)
-	if u == nil {
+	l := r.accounts.Definer(name, host)
+	if l == nil {
 		return nil
 	}
-	definer := r.accounts.NewSecurityContext(&u.Login, name, host, "")
+	definer := r.accounts.NewSecurityContext(l, name, host, addressOf(host))
 	if r.activatesAll {
 		definer.ActivateAllRoles()
 	}
 	return definer
+}
+
+func (r *SecurityContext) comesFrom(pattern string) bool {
+	return r.accounts.matchHost(r.clientHost, r.ip, pattern)
 }
 
 // Account returns the account as user@host.
@@ -136,17 +161,17 @@ func (r *SecurityContext) lookupOwn(schema string, matches func(schema, pattern 
 	}
 	a := r.accounts
 	i := a.byUser.schemas.first(r.name, func(i int32) bool {
-		return matchHost(r.clientHost, r.ip, a.schemas[i].host) && matches(schema, a.schemas[i].schema)
+		return r.comesFrom(a.schemas[i].host) && matches(schema, a.schemas[i].schema)
 	})
 	if i < 0 {
 		return r.Global
 	}
 	s := &a.schemas[i]
-	if s.host != "" {
+	if s.host != "" || !a.personality.UsesHostTable() && len(a.hosts) == 0 { // a converted directory keeps its restrictions
 		return r.Global | s.access
 	}
 	for j := range a.hosts { // an empty host in mysql.db defers to mysql.host
-		if h := &a.hosts[j]; matchHost(r.clientHost, r.ip, h.host) && matches(schema, h.schema) {
+		if h := &a.hosts[j]; r.comesFrom(h.host) && matches(schema, h.schema) {
 			return r.Global | s.access&h.access
 		}
 	}
@@ -162,10 +187,10 @@ func (r *SecurityContext) findObjectGrant(of []objectGrant, byUser userIndex, sc
 	var best *objectGrant
 	for _, i := range byUser[r.name] {
 		o := &of[i]
-		if o.schema != schema || !called(o.name) || o.function != function || !matchHost(r.clientHost, r.ip, o.host) {
+		if o.schema != schema || !called(o.name) || o.function != function || !r.comesFrom(o.host) {
 			continue
 		}
-		if best == nil || specificity(o.host) > specificity(best.host) {
+		if best == nil || r.accounts.rank(o.host) > r.accounts.rank(best.host) {
 			best = o
 		}
 	}
@@ -240,7 +265,7 @@ func (r *SecurityContext) CanUseSchema(schema string) bool {
 
 func (r *SecurityContext) hasGrantIn(of []objectGrant, byUser userIndex, schema string) bool {
 	for _, i := range byUser[r.name] {
-		if of[i].schema == schema && matchHost(r.clientHost, r.ip, of[i].host) {
+		if of[i].schema == schema && r.comesFrom(of[i].host) {
 			return true
 		}
 	}

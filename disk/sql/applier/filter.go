@@ -123,7 +123,7 @@ func changedObjects(statement ast.Statement, updated uint64) (schema string, tab
 		switch {
 		case q.Kind.IsRoutine():
 			return accountTables("user", "procs_priv")
-		case q.Name != "" && q.Name != "*":
+		case q.Name != "":
 			return accountTables("user", "tables_priv", "columns_priv")
 		}
 		return accountTables("user", "db")

@@ -151,11 +151,16 @@ func (q *SetStatement) properties() *Properties {
 	return kindSet
 }
 
+// RevokesEverything reports whether the statement is REVOKE ALL PRIVILEGES, GRANT OPTION, which applies to all levels.
+func (q *Grant) RevokesEverything() bool {
+	return q.Revoke && q.All && q.Name == "" && !q.AllObjects && q.Proxy == nil
+}
+
 func (q *Grant) properties() *Properties {
 	switch {
-	case q.Revoke && q.All && q.Name == "" && q.Proxy == nil:
+	case q.RevokesEverything():
 		return kindRevokeAll
-	case q.Name != "" && q.Name != "*":
+	case q.Name != "":
 		return either(q.Revoke, kindRevokeOnObject, kindGrantOnObject)
 	}
 	return either(q.Revoke, kindRevoke, kindGrant)

@@ -139,8 +139,10 @@ type (
 		Privileges   []Privilege
 		All          bool
 		Kind         GrantObject
-		Schema       string // "*": all
-		Name         string // "*": all objects in the schema
+		Schema       string // empty: the current one
+		Name         string // empty unless the statement is about one table or routine
+		Global       bool   // ON *.*
+		AllObjects   bool   // ON *.*, ON db.* or ON *
 		Users        []User
 		Option       bool // WITH GRANT OPTION, or REVOKE GRANT OPTION
 		OptionListed bool // GRANT OPTION is among the privileges

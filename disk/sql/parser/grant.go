@@ -100,20 +100,21 @@ func (p *parser) parsePrivilege(g *ast.Grant) {
 func (p *parser) parseGrantObject(g *ast.Grant) {
 	g.Kind = ast.Named[ast.GrantObject](p.AcceptPhrase("table|function|procedure"))
 	if p.Accept('*') {
-		g.Name = "*"
-		if p.Accept('.') {
+		g.AllObjects = true
+		if g.Global = p.Accept('.'); g.Global {
 			p.Expect('*')
-			g.Schema = "*"
 		}
 	} else if p.Accept('.') {
 		g.Name = p.ParseIdentifier()
 	} else if g.Name = p.ParseIdentifier(); p.Accept('.') {
-		g.Schema, g.Name = g.Name, "*"
-		if !p.Accept('*') {
+		g.Schema, g.Name = p.checkName(g.Name, errno.WrongDbName), "" // the grant tables would store another name
+		if g.AllObjects = p.Accept('*'); !g.AllObjects {
 			g.Name = p.ParseIdentifier()
 		}
 	}
-	if g.Name == "*" && hasColumns(g) {
+	if !g.AllObjects {
+		p.checkName(g.Name, errno.WrongTableName)
+	} else if hasColumns(g) {
 		p.FailWithCode(errno.IllegalGrantForTable)
 	}
 }
