@@ -31,3 +31,24 @@ func TestFunctionalKeyMayTestAnEnum(t *testing.T) {
 		t.Errorf("the key is not used: %s", plan)
 	}
 }
+
+// NO_BACKSLASH_ESCAPES decides what a LIKE in a table definition means when it is defined, not when a row is written.
+func TestStoredLikeKeepsItsEscape(t *testing.T) {
+	s := newHouse84(t).guest("test").Session
+	const plain, noEscapes = "SET sql_mode = ''", "SET sql_mode = NO_BACKSLASH_ESCAPES"
+	const like = `s LIKE 'a\_'`
+	for _, definer := range []string{plain, noEscapes} {
+		expectAnswers(t, s, definer, "ok", "CREATE TABLE t (s VARCHAR(9), g INT AS ("+like+"), KEY ((IF("+like+", 1, 0))))", "ok",
+			"INSERT INTO t (s) VALUES ('a_'), (CONCAT('a', CHAR(92), 'x'))", "ok")
+		for _, writer := range []string{plain, noEscapes} {
+			expectAnswers(t, s, writer, "ok", "INSERT INTO t (s) SELECT s FROM t", "ok", "ALTER TABLE t ENGINE = InnoDB, ALGORITHM = COPY", "ok")
+		}
+		expectAnswers(t, s, definer, "ok")
+		expectAnswers(t, s, "SELECT s, g FROM t ORDER BY s", answered(s, "SELECT s, "+like+" g FROM t ORDER BY s"))
+		for _, reader := range []string{plain, noEscapes} {
+			expectAnswers(t, s, reader, "ok")
+			expectAnswers(t, s, "SELECT s FROM t WHERE IF("+like+", 1, 0) = 1", answered(s, "SELECT s FROM t WHERE "+like))
+		}
+		expectAnswers(t, s, "DROP TABLE t", "ok")
+	}
+}

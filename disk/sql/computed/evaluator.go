@@ -34,7 +34,7 @@ func NewEvaluator(t *disk.Table, form disk.Form, trees *Trees, caller *eval.Sess
 	s.Collation = collation.DefaultFor(s.Personality, "utf8mb4")
 	s.Charset = s.Collation
 	e.fixSettings()
-	s.Mode &^= eval.ModePadCharToFullLength
+	s.Mode &^= eval.ModePadCharToFullLength | eval.ModeNoBackslashEscapes
 	e.scope, e.row.Form = rowScope{t, form, s}, form
 	e.ctx.Session, e.ctx.Rows = s, []*disk.Row{&e.row}
 	e.start = e.ctx.Mark()

@@ -20,6 +20,9 @@ func Text(e ast.Expr, s *eval.Session) string {
 	e = *ast.Clone(&e)
 	connection := s.Personality.ShownCharset(eval.CollationInfo(s.Collation).Charset)
 	ast.Inspect(e, func(node any) bool {
+		if l, ok := node.(*ast.Like); ok && l.Escape == nil && s.Mode&eval.ModeNoBackslashEscapes != 0 {
+			l.Escape = &ast.Literal{Kind: ast.LiteralString} // the stored text is evaluated without that mode
+		}
 		if l, ok := node.(*ast.Literal); ok && l.Temporal == 0 && (l.Kind == ast.LiteralString || l.Kind == ast.LiteralNational) {
 			addIntroducer(l, s, connection)
 		}
