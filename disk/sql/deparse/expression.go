@@ -322,7 +322,7 @@ func (w *deparser) writeLike(e *ast.Like) {
 	w.writeOperand(e.X)
 	w.write(" like ")
 	w.writeOperand(e.Pattern)
-	if l, ok := e.Escape.(*ast.Literal); e.Escape != nil && (!ok || string(l.Text) != `\`) {
+	if l, ok := e.Escape.(*ast.Literal); e.Escape != nil && (!ok || string(l.Text) != `\` || w.f.Revised) {
 		w.write(" escape ")
 		w.writeExpr(e.Escape)
 	}
