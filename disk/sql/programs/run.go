@@ -124,7 +124,13 @@ type expression struct {
 	scope    *scope
 
 	readsClock, divides bool
-	extraScale          int // the div_precision_increment that it was compiled with
+	formatsDate         bool // it was compiled for English names, which need no conversion between character sets
+	extraScale          int  // the div_precision_increment that it was compiled with
+}
+
+// suits reports whether the compiled expression is valid under a session's settings.
+func (v *expression) suits(s *eval.Session) bool {
+	return (!v.divides || v.extraScale == s.Limits.DivPrecisionIncrement) && (!v.formatsDate || s.TimeNames == "" || s.TimeNames == "en_US")
 }
 
 // eval evaluates the expression. The result is valid until the next step.
@@ -132,7 +138,7 @@ func (v *expression) eval(r *frame) (values.Value, *values.Type, error) {
 	if v.compiled == nil || v.readsClock {
 		r.advanceClock()
 	}
-	if v.compiled == nil || v.divides && v.extraScale != r.host.Session().Limits.DivPrecisionIncrement {
+	if v.compiled == nil || !v.suits(r.host.Session()) {
 		return r.host.EvalExpr(v.tree, r.locals(v.scope))
 	}
 	ctx := eval.Context{Session: r.host.Session(), Variables: r.values}
