@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"net"
 	"os"
 	"path/filepath"
@@ -16,9 +15,6 @@ import (
 	"github.com/pandabeardb/panda/cluster/topology"
 	"github.com/pandabeardb/panda/internal/durable"
 )
-
-// copyChunkBytes is how much of a file is copied between two checks for shutdown.
-const copyChunkBytes = 64 << 20
 
 var errNotOffered = errors.New("the cluster expects this node's own tables to become the home shard, but `panda cluster enable-mysql` has not been run here")
 
@@ -127,54 +123,6 @@ func (k *keeper) saveLostEntries(folder string, stored uint64, cause error) erro
 			"shard", k.number, "after", stored, "entries", count, "saved", f.Name(), "cause", cause)
 	}
 	return err
-}
-
-// copyTree copies a closed data directory durably. It follows symbolic links, and skips sockets.
-func copyTree(ctx context.Context, source, target string) error {
-	entries, err := os.ReadDir(source)
-	if err != nil {
-		return err
-	}
-	if err := durable.MkdirAll(target, folderMode); err != nil {
-		return err
-	}
-	for _, e := range entries {
-		from, to := filepath.Join(source, e.Name()), filepath.Join(target, e.Name())
-		switch info, err := os.Stat(from); {
-		case err != nil:
-			return err
-		case info.IsDir() && e.Name() != "lost+found":
-			if err := copyTree(ctx, from, to); err != nil {
-				return err
-			}
-		case info.Mode().IsRegular():
-			if err := copyFile(ctx, from, to); err != nil {
-				return err
-			}
-		}
-	}
-	return durable.SyncDir(target)
-}
-
-func copyFile(ctx context.Context, source, target string) error {
-	in, err := os.Open(source)
-	if err != nil {
-		return err
-	}
-	defer in.Close()
-	out, err := os.OpenFile(target, os.O_WRONLY|os.O_CREATE|os.O_EXCL, fileMode)
-	if err != nil {
-		return err
-	}
-	for err == nil {
-		if _, err = io.CopyN(out, in, copyChunkBytes); err == nil {
-			err = ctx.Err()
-		}
-	}
-	if errors.Is(err, io.EOF) {
-		err = out.Sync()
-	}
-	return errors.Join(err, out.Close())
 }
 
 func dialNobody(context.Context, route.NodeID, string) (net.Conn, error) {

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"syscall"
@@ -51,7 +50,7 @@ func (n *Node) checkOffer(ctx context.Context) (former *topology.MySQL, err erro
 			return nil, err
 		}
 		return nil, n.server.InspectOwn(func(dir *datadir.Dir, _ bool) error {
-			return errors.Join(checkTables(dir), dir.CheckNonePrepared(), n.checkRoom())
+			return errors.Join(checkTables(dir), dir.CheckNonePrepared(), checkRoom(n.server.Options().DataDir, n.config.ReplicaDir))
 		})
 	}
 	folders, err := (&disk{path: n.config.ReplicaDir}).folders()
@@ -91,38 +90,33 @@ func conversionScript(problems []sqlshard.Problem) string {
 }
 
 // checkRoom returns an error unless the replicas' folder has room for a copy of the node's own data directory.
-func (n *Node) checkRoom() error {
-	if _, err := openDisk(n.config.ReplicaDir); err != nil {
+func checkRoom(own, replicaDir string) error {
+	if _, err := openDisk(replicaDir); err != nil {
 		return err
 	}
-	own, err := filepath.EvalSymlinks(n.server.Options().DataDir)
-	if err != nil {
-		return err
-	}
-	replicas, err := os.Stat(n.config.ReplicaDir)
+	replicas, err := os.Stat(replicaDir)
 	if err != nil {
 		return err
 	}
 	needed := int64(spareBytes)
-	err = filepath.WalkDir(own, func(_ string, e fs.DirEntry, err error) error {
-		if err != nil { // a temporary table was dropped meanwhile
-			return nil
+	inside := fmt.Errorf("%s is inside MySQL's data directory; set cluster.mysql_dir to another folder", replicaDir)
+	if info, err := os.Stat(own); err == nil && os.SameFile(info, replicas) {
+		return inside
+	}
+	err = walkTree(own, ".", func(_ string, info fs.FileInfo) error {
+		if os.SameFile(info, replicas) {
+			return inside
 		}
-		info, err := e.Info()
-		if err == nil && os.SameFile(info, replicas) {
-			return fmt.Errorf("%s is inside MySQL's data directory; set cluster.mysql_dir to another folder", n.config.ReplicaDir)
-		} else if err == nil {
-			needed += info.Size()
-		}
+		needed += info.Size()
 		return nil
 	})
 	var space syscall.Statfs_t
-	if err := errors.Join(err, syscall.Statfs(n.config.ReplicaDir, &space)); err != nil {
+	if err := errors.Join(err, syscall.Statfs(replicaDir, &space)); err != nil {
 		return err
 	}
 	if free := int64(space.Bavail) * int64(space.Bsize); free < needed {
 		return fmt.Errorf("the home shard starts as a copy of %s; the copy needs %d MB, but %s has %d MB free; set cluster.mysql_dir to another folder",
-			own, needed>>20, n.config.ReplicaDir, free>>20)
+			own, needed>>20, replicaDir, free>>20)
 	}
 	return nil
 }
