@@ -103,7 +103,10 @@ func provideTempDir(volume, owner string) (string, error) {
 
 // lock takes an exclusive lock on a file or directory. The returned function releases it.
 func lock(name string) (unlock func(), err error) {
-	fd, err := unix.Open(name, unix.O_RDONLY|unix.O_CLOEXEC, 0)
+	fd, err := unix.Open(name, unix.O_RDWR|unix.O_CLOEXEC, 0) // NFS locks a file exclusively only if it is open for writing
+	if err != nil {
+		fd, err = unix.Open(name, unix.O_RDONLY|unix.O_CLOEXEC, 0)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -139,7 +142,7 @@ func giveTo(owner, dir string) error {
 	if err := errors.Join(errUID, errGID); err != nil {
 		return err
 	}
-	return filepath.WalkDir(dir, func(name string, _ fs.DirEntry, err error) error {
+	return filepath.WalkDir(dir+"/", func(name string, _ fs.DirEntry, err error) error { // the slash follows a link
 		if err != nil {
 			return err
 		}
