@@ -44,7 +44,7 @@ func (p *redisPart) findFiles() error {
 		return nil
 	}
 	folder := c.Persist.Folder
-	if err := cmp.Or(checkLogIsFree(folder), checkLogIsFree(folder+".staging")); err != nil {
+	if err := cmp.Or(checkLinkTarget(folder), checkLogIsFree(folder), checkLogIsFree(folder+".staging")); err != nil {
 		return err
 	}
 	s.mark = folder + ".loading"
@@ -98,6 +98,15 @@ func hasKeyspaceFiles(folder string) (bool, error) {
 
 func folderError(folder string, err error) error {
 	return fmt.Errorf("%w: %s: %w%s", ErrPersist, folder, err, persistHint(err))
+}
+
+// checkLinkTarget fails if the log's directory is a link to an absent disk. findFiles would take the log for missing, and
+// a marker that outlasted the start would make `undo` remove the log once the disk is back.
+func checkLinkTarget(folder string) error {
+	if target, err := os.Readlink(folder); err == nil && !mayBeThere(folder) {
+		return fmt.Errorf("%w: %s is a link to %s, which is missing; mount its disk", ErrPersist, folder, target)
+	}
+	return nil
 }
 
 // checkLogIsFree fails if another server has a log open, which findFiles could otherwise rename or remove.

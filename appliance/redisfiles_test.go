@@ -65,6 +65,18 @@ func TestFailedRedisStartRemovesOnlyItsOwnFiles(t *testing.T) {
 	}
 }
 
+func TestRedisLogOnAnAbsentDiskIsNotReplaced(t *testing.T) {
+	dir := enterRedisDir(t)
+	leaveDump(t, dir, "no")
+	const mark = "appendonlydir.loading" // the log on the absent disk is incomplete
+	if err := errors.Join(os.Symlink("absent", "appendonlydir"), os.WriteFile(mark, []byte("dump.rdb"), 0o644)); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := newLoggingRedis(t, filepath.Join(dir, "s")); !errors.Is(err, ErrPersist) || !isThere(mark) {
+		t.Errorf("the start gives %v; the marker exists: %v", err, isThere(mark))
+	}
+}
+
 // The advice for a damaged KEYSPACE file is to remove it.
 func TestRedisLogWithoutKeyspaceFileIsKept(t *testing.T) {
 	dir := enterRedisDir(t)
