@@ -15,6 +15,7 @@ import (
 	"github.com/pandabeardb/panda/cluster/member"
 	"github.com/pandabeardb/panda/disk/dio"
 	"github.com/pandabeardb/panda/disk/persist"
+	"github.com/pandabeardb/panda/internal/durable"
 )
 
 // dataFolderMode gives the user full access, and lets the group read the data for backups.
@@ -113,6 +114,7 @@ func (n *Node) warnUnusedMembership() {
 func giveDataFolder(c *config.Config, uid, gid int) {
 	if (c.Persist.On() || c.MySQL.Enabled) && os.Mkdir(c.Persist.Folder, dataFolderMode) == nil {
 		os.Lchown(c.Persist.Folder, uid, gid)
+		durable.SyncDir(filepath.Dir(c.Persist.Folder))
 	}
 }
 

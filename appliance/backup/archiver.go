@@ -317,7 +317,7 @@ func createArchive(dir string, text []byte) error {
 		return err
 	}
 	for _, part := range []string{keysPart, tablesPart} {
-		err = cmp.Or(err, os.Mkdir(filepath.Join(dir, part), dirMode), os.WriteFile(filepath.Join(dir, part, offName), nil, fileMode))
+		err = cmp.Or(err, os.Mkdir(filepath.Join(dir, part), dirMode), durable.WriteFile(filepath.Join(dir, part, offName), nil, fileMode))
 	}
 	if err == nil {
 		err = durable.WriteFile(filepath.Join(dir, archiveName), text, fileMode)

@@ -19,6 +19,7 @@ import (
 	"github.com/pandabeardb/panda/disk/binlog"
 	"github.com/pandabeardb/panda/disk/dio"
 	"github.com/pandabeardb/panda/disk/sql"
+	"github.com/pandabeardb/panda/internal/durable"
 )
 
 // A logSurvey reads the binary logs of a series of tables without applying them, to find what would make a restore
@@ -166,7 +167,7 @@ func (v *logSurvey) replay(p *Progress) (err error) {
 	if !exists(parent) {
 		parent = os.TempDir()
 	}
-	if err := os.MkdirAll(parent, 0o700); err != nil {
+	if err := durable.MkdirAll(parent, 0o700); err != nil {
 		return fmt.Errorf("no place to replay the binary log; set TMPDIR: %w", err)
 	}
 	if free, _, err := dio.Space(parent); err == nil && free < 2*Size(v.backup.Files()) {

@@ -16,6 +16,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/accounts"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/virtual"
+	"github.com/pandabeardb/panda/internal/durable"
 	"github.com/pandabeardb/panda/wire/mysql"
 )
 
@@ -84,7 +85,7 @@ func NewService(c *Config, others *virtual.Schema, log *slog.Logger, stop func()
 func (s *Service) ServeOwn() error {
 	c := s.config.clone()
 	c.common, c.awaitsCluster = s.common, c.OnlyCluster
-	if err := errors.Join(c.CheckComplete(), os.MkdirAll(c.DataDir, 0o750)); err != nil {
+	if err := errors.Join(c.CheckComplete(), durable.MkdirAll(c.DataDir, 0o750)); err != nil {
 		return err
 	}
 	own, err := open(c, s.others, s.log, s.stop)

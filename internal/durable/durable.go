@@ -9,13 +9,30 @@ import (
 )
 
 // WriteFile replaces the contents of a file atomically.
-func WriteFile(name string, data []byte, mode fs.FileMode) error {
+func WriteFile(name string, data []byte, mode fs.FileMode) error { return write(name, data, mode, nil) }
+
+// Rewrite is WriteFile for a file that belongs to the operator. An existing file keeps its mode, and also its owner and
+// group as far as the process may set them. Only a new file gets the given mode.
+func Rewrite(name string, data []byte, mode fs.FileMode) error {
+	old, err := os.Stat(name)
+	if err != nil {
+		return WriteFile(name, data, mode)
+	}
+	owner, _ := old.Sys().(*syscall.Stat_t)
+	return write(name, data, old.Mode(), owner)
+}
+
+func write(name string, data []byte, mode fs.FileMode, owner *syscall.Stat_t) error {
 	f, err := os.CreateTemp(filepath.Dir(name), filepath.Base(name)+".*.new")
 	if err != nil {
 		return err
 	}
 	_, err = f.Write(data)
-	if err = errors.Join(err, chmod(f, mode), f.Sync(), f.Close()); err == nil {
+	err = errors.Join(err, chmod(f, mode))
+	if owner != nil && f.Chown(int(owner.Uid), int(owner.Gid)) != nil {
+		f.Chown(-1, int(owner.Gid)) // any member of the group may do this
+	}
+	if err = errors.Join(err, f.Sync(), f.Close()); err == nil {
 		err = Rename(f.Name(), name)
 	}
 	if err != nil {

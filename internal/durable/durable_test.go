@@ -42,7 +42,7 @@ var plainRenames = map[string]string{
 	"appliance/pidfile.go":        "the file is needed only while the process runs",
 }
 
-func TestEveryRenameIsDurable(t *testing.T) {
+func TestRenamesAndNewFoldersAreDurable(t *testing.T) {
 	root := os.DirFS("../..")
 	err := fs.WalkDir(root, ".", func(name string, d fs.DirEntry, err error) error {
 		switch {
@@ -56,6 +56,9 @@ func TestEveryRenameIsDurable(t *testing.T) {
 		source, err := fs.ReadFile(root, name)
 		if bytes.Contains(source, []byte("os.Rename(")) {
 			t.Errorf("%s calls os.Rename: use durable.Rename", name)
+		}
+		if (strings.HasPrefix(name, "appliance/") || strings.HasPrefix(name, "cluster/")) && bytes.Contains(source, []byte("os.MkdirAll(")) {
+			t.Errorf("%s calls os.MkdirAll: use durable.MkdirAll", name)
 		}
 		return err
 	})

@@ -209,6 +209,7 @@ func aclSave(c *command.Call) {
 		return
 	}
 	if err := saveUsers(name, srv.users); err != nil {
+		srv.env.Logger.Warn("ACL SAVE has failed", "error", err)
 		c.Error("ERR There was an error trying to save the ACLs. Please check the server logs for more information")
 		return
 	}

@@ -167,6 +167,18 @@ func TestLatestActDecidesThePassword(t *testing.T) {
 	}
 }
 
+// The reply to the client only refers to the log.
+func TestFailedACLSaveIsLogged(t *testing.T) {
+	t.Chdir(t.TempDir())
+	r := &passwordRig{rig: newRig(t)}
+	r.run("acl.conf user app on >x; redis.conf aclfile acl.conf; start")
+	r.check(errors.Join(os.Remove("acl.conf"), os.Mkdir("acl.conf", 0o700)))
+	r.run("failing acl save")
+	if log := r.log.String(); !strings.Contains(log, "acl.conf is not a regular file") {
+		t.Errorf("the log has %q", log)
+	}
+}
+
 func TestUnchangedEmptyRequirepassOpensNothing(t *testing.T) {
 	r := newRig(t)
 	c := r.dial()

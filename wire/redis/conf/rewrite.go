@@ -137,11 +137,7 @@ func WriteFile(name, text string) error {
 	if err := checkReplaceable(name); err != nil {
 		return err
 	}
-	mode := fs.FileMode(0o600)
-	if info, err := os.Stat(name); err == nil {
-		mode = info.Mode()
-	}
-	return durable.WriteFile(name, []byte(text), mode)
+	return durable.Rewrite(name, []byte(text), 0o600)
 }
 
 // Absolute makes File an absolute path, because dir may change the working directory.

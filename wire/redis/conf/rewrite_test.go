@@ -1,7 +1,9 @@
 package conf
 
 import (
+	"errors"
 	"os"
+	"syscall"
 	"testing"
 )
 
@@ -41,5 +43,20 @@ func TestArgumentsOverrideARewrittenUser(t *testing.T) {
 	}
 	if s.Read("", []byte("user u\nuser u")) == nil {
 		t.Error("a duplicate was accepted")
+	}
+}
+
+// A server that runs as root must leave the files readable for the service's user.
+func TestRewrittenFileKeepsItsOwnerAndMode(t *testing.T) {
+	if os.Geteuid() != 0 {
+		t.Skip("only root can change a file's owner")
+	}
+	name := t.TempDir() + "/redis.conf"
+	if err := errors.Join(os.WriteFile(name, nil, 0o600), os.Chmod(name, 0o640), os.Chown(name, 98, 99), WriteFile(name, "port 1\n")); err != nil {
+		t.Fatal(err)
+	}
+	var now syscall.Stat_t
+	if err := syscall.Stat(name, &now); err != nil || now.Uid != 98 || now.Gid != 99 || now.Mode&0o777 != 0o640 {
+		t.Errorf("the file belongs to %d:%d and has mode %o: %v", now.Uid, now.Gid, now.Mode, err)
 	}
 }
