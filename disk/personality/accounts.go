@@ -51,3 +51,7 @@ func (p Personality) RanksLoneWildcardLast() bool { return p == MySQL84 }
 
 // UsesHostTable reports whether an empty host in mysql.db defers to mysql.host. Otherwise it matches any host.
 func (p Personality) UsesHostTable() bool { return p == MySQL55 }
+
+// ShortensGrantedDatabases reports whether GRANT and REVOKE ON db.* shorten a name that mysql.db cannot hold. Otherwise they
+// refuse it.
+func (p Personality) ShortensGrantedDatabases() bool { return p == MySQL55 }

@@ -215,7 +215,7 @@ func (s *Server) RunEvent(d *programs.EventDefinition, say func(what any)) error
 			accountHost = l.Host
 		}
 	}
-	own, err := s.Connect(&Client{ID: s.NextID(), User: user, Host: from, AccountUser: user, AccountHost: accountHost, Schema: d.Schema, runsEvent: true}, nil)
+	own, err := s.Connect(&Client{ID: s.NextID(), User: user, Host: from, IP: accounts.AddressOf(from), AccountUser: user, AccountHost: accountHost, Schema: d.Schema, runsEvent: true}, nil)
 	if err != nil {
 		return err
 	}

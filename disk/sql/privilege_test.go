@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/pandabeardb/panda/disk/personality"
 	"github.com/pandabeardb/panda/disk/sql"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/results"
@@ -147,6 +148,11 @@ func TestEventsNeedEventPrivilege(t *testing.T) {
 		<-time.After(time.Hour) // returns at once on the fake clock
 		synctest.Wait()
 		run("root", "SELECT COUNT(*) FROM d.t", "ok 1")
+		run("root", "CREATE TABLE e.t (n INT)", "ok")
+		run("root", "GRANT EVENT, INSERT ON e.* TO net@'10.0.0.0/255.0.0.0'", "ok")
+		run("root", "CREATE DEFINER = net@'10.1.2.3' EVENT e.net ON SCHEDULE AT NOW() DO INSERT INTO e.t VALUES (1)", "ok")
+		synctest.Wait()
+		run("root", "SELECT COUNT(*) FROM e.t", "ok 1")
 		run("root", "SET GLOBAL read_only = ON", "ok")
 		run("maker", "PREPARE s FROM 'INSERT INTO d.t VALUES (2)'", "ok")
 		run("maker", "EXECUTE s", "1290 The MySQL server is running with the --read-only option so it cannot execute this statement")
@@ -191,4 +197,29 @@ func TestMultiTableDeleteThroughNestedViews(t *testing.T) {
 	run("root", "GRANT DELETE ON shop.ro TO app@localhost", "ok")
 	run("app", remove, "ok")
 	run("root", "SELECT COUNT(*) FROM shop.base", "ok 1")
+}
+
+// TestGrantsUseStoredNames checks names that differ from those in the grant tables.
+func TestGrantsUseStoredNames(t *testing.T) {
+	server, root := withAccounts(t, personality.MySQL55)
+	for _, text := range []string{"SET NAMES utf8", "CREATE DATABASE d", "GRANT SELECT ON `d_`.* TO u@localhost WITH GRANT OPTION", "CREATE PROCEDURE d.pé() DO 1",
+		"GRANT EXECUTE ON PROCEDURE d.pe TO u@localhost", "GRANT ALTER ROUTINE ON PROCEDURE d.pé TO u@localhost"} {
+		if have := answered(root, text); have != "ok" {
+			t.Fatal(text, have)
+		}
+	}
+	u, err := connected(server, "u", server.NextID())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer u.Close()
+	for _, step := range [][2]string{{"GRANT SELECT ON `d `.* TO u@localhost", "1044 Access denied for user 'u'@'localhost' to database 'd'"},
+		{"SET NAMES utf8", "ok"}, {"CALL d.pé()", "ok"}, {"DROP PROCEDURE d.pé", "ok"}} {
+		if have := answered(u, step[0]); have != step[1] {
+			t.Errorf("%s: %s", step[0], have)
+		}
+	}
+	if have := answered(root, "SELECT COUNT(*) FROM mysql.procs_priv"); have != "ok 0" {
+		t.Error(have)
+	}
 }

@@ -1,6 +1,7 @@
 package accounts
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -91,6 +92,7 @@ func (a *Accounts) resolveGrantLevel(s *ast.Grant, by *Grantor) (func(name, host
 			return a.grantDynamic(s, by.Context, NewName(name, host)), nil
 		}, a.checkGlobalGrant(s, by)
 	case s.AllObjects:
+		schema = strings.TrimRight(fmt.Sprintf("%.64s", schema), " ") // the check must see the name that mysql.db stores
 		wanted := requestedPrivileges(s, schemaPrivileges)
 		if wanted&^schemaPrivileges != 0 {
 			return nil, errno.New(errno.WrongUsage, "DB GRANT", "GLOBAL PRIVILEGES")
@@ -325,7 +327,7 @@ func findGrant(of []objectGrant, db, name, host string, function bool, called fu
 
 func (a *Accounts) grantRoutine(s *ast.Grant, by *Grantor, wanted Privileges, db, name, host string) ([]Change, error) {
 	function := s.Kind == ast.GrantOnFunction
-	row := findGrant(a.routines, db, name, host, function, func(routine string) bool { return strings.EqualFold(routine, s.Name) })
+	row := findGrant(a.routines, db, name, host, function, func(routine string) bool { return isSameRoutine(routine, s.Name) })
 	if row == nil {
 		if s.Revoke {
 			return nil, errno.New(errno.NonexistingProcGrant, name, host, s.Name)

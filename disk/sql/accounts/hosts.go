@@ -2,6 +2,7 @@ package accounts
 
 import (
 	"math/bits"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -87,7 +88,8 @@ func (a *Accounts) matchHost(host, ip, pattern string) bool {
 func (a *Accounts) rank(host string, others ...string) (rank uint64) {
 	if a.personality.HasNetworkPrefixes() {
 		n := a.parseNetwork(host)
-		if host == "localhost" { // in a converted directory, root@localhost may hide a root@127.0.0.1 without a password
+		// In a converted directory, root@localhost may hide a root@127.0.0.1 without a password. The anonymous user hides nobody.
+		if host == "localhost" && !slices.Contains(others, "") {
 			n = a.parseNetwork("127.0.0.1")
 		}
 		if n.address != 0 {

@@ -58,6 +58,18 @@ func TestLocalhostKeepsHidingItsAddress(t *testing.T) {
 	}
 }
 
+func TestAnonymousLocalhostHidesNoAddress(t *testing.T) {
+	for _, c := range [][2]string{{"127.0.0.0/255.0.0.0", "127.0.0.1"}, {"::1", "::1"}} {
+		a, err := Load(store{"user": {accountKey("", "localhost"), accountKey("u", c[0])}}, nil, personality.MySQL84)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if l := a.Login("u", "localhost", c[1]); l.User != "u" {
+			t.Errorf("%s: logged in as the anonymous user", c[0])
+		}
+	}
+}
+
 // MySQL checks only the account of exactly that name, although the object runs as the matching one.
 func TestDefinerHostDoesNotHideSystemUser(t *testing.T) {
 	s := store{"user": {accountKey("boss", "%"), accountKey("u", "%")}}

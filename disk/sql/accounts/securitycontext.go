@@ -63,15 +63,15 @@ func (a *Accounts) Definer(name, host string) *Login {
 		return l
 	}
 	for _, i := range a.byUser.users[name] {
-		if a.matchHost(host, addressOf(host), a.users[i].Host) {
+		if a.matchHost(host, AddressOf(host), a.users[i].Host) {
 			return &a.users[i].Login
 		}
 	}
 	return nil
 }
 
-// addressOf returns a definer's host if it is an IPv4 address, and otherwise "".
-func addressOf(host string) string {
+// AddressOf returns a definer's host if it is an IPv4 address, and otherwise "".
+func AddressOf(host string) string {
 	if _, ok := parseAddress(host); ok {
 		return host
 	}
@@ -84,7 +84,7 @@ func (r *SecurityContext) ForDefiner(name, host string) *SecurityContext {
 	if l == nil {
 		return nil
 	}
-	definer := r.accounts.NewSecurityContext(l, name, host, addressOf(host))
+	definer := r.accounts.NewSecurityContext(l, name, host, AddressOf(host))
 	if r.activatesAll {
 		definer.ActivateAllRoles()
 	}
@@ -93,6 +93,15 @@ func (r *SecurityContext) ForDefiner(name, host string) *SecurityContext {
 
 func (r *SecurityContext) comesFrom(pattern string) bool {
 	return r.accounts.matchHost(r.clientHost, r.ip, pattern)
+}
+
+// receives reports whether a grant to the context's user name, or to the anonymous user, applies. With active roles, only
+// the account's own grants do.
+func (r *SecurityContext) receives(user, host string) bool {
+	if len(r.activeRoles) > 0 {
+		return r.IsAccount(user, host)
+	}
+	return r.comesFrom(host)
 }
 
 // Account returns the account as user@host.
@@ -161,7 +170,7 @@ func (r *SecurityContext) lookupOwn(schema string, matches func(schema, pattern 
 	}
 	a := r.accounts
 	i := a.byUser.schemas.first(r.name, func(i int32) bool {
-		return r.comesFrom(a.schemas[i].host) && matches(schema, a.schemas[i].schema)
+		return r.receives(a.schemas[i].user, a.schemas[i].host) && matches(schema, a.schemas[i].schema)
 	})
 	if i < 0 {
 		return r.Global
@@ -187,7 +196,7 @@ func (r *SecurityContext) findObjectGrant(of []objectGrant, byUser userIndex, sc
 	var best *objectGrant
 	for _, i := range byUser[r.name] {
 		o := &of[i]
-		if o.schema != schema || !called(o.name) || o.function != function || !r.comesFrom(o.host) {
+		if o.schema != schema || !called(o.name) || o.function != function || !r.receives(o.user, o.host) {
 			continue
 		}
 		if best == nil || r.accounts.rank(o.host) > r.accounts.rank(best.host) {
@@ -232,7 +241,7 @@ func (r *SecurityContext) OnColumn(schema, table, name string) Privileges {
 // OnRoutine returns the privileges on a function or procedure.
 func (r *SecurityContext) OnRoutine(schema, name string, function bool) Privileges {
 	all := r.OnSchema(schema)
-	if o := r.findObjectGrant(r.accounts.routines, r.accounts.byUser.routines, schema, function, func(routine string) bool { return strings.EqualFold(routine, name) }); o != nil && !r.unrestricted {
+	if o := r.findObjectGrant(r.accounts.routines, r.accounts.byUser.routines, schema, function, func(routine string) bool { return isSameRoutine(routine, name) }); o != nil && !r.unrestricted {
 		all |= o.access
 	}
 	return all
@@ -265,7 +274,7 @@ func (r *SecurityContext) CanUseSchema(schema string) bool {
 
 func (r *SecurityContext) hasGrantIn(of []objectGrant, byUser userIndex, schema string) bool {
 	for _, i := range byUser[r.name] {
-		if of[i].schema == schema && r.comesFrom(of[i].host) {
+		if of[i].schema == schema && r.receives(of[i].user, of[i].host) {
 			return true
 		}
 	}

@@ -1,7 +1,9 @@
 package parser
 
 import (
+	"cmp"
 	"slices"
+	"unicode/utf8"
 
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
@@ -107,9 +109,14 @@ func (p *parser) parseGrantObject(g *ast.Grant) {
 	} else if p.Accept('.') {
 		g.Name = p.ParseIdentifier()
 	} else if g.Name = p.ParseIdentifier(); p.Accept('.') {
-		g.Schema, g.Name = p.checkName(g.Name, errno.WrongDbName), "" // the grant tables would store another name
+		g.Schema, g.Name = g.Name, ""
 		if g.AllObjects = p.Accept('*'); !g.AllObjects {
 			g.Name = p.ParseIdentifier()
+		}
+		if g.AllObjects && p.personality.ShortensGrantedDatabases() && utf8.ValidString(g.Schema) {
+			g.Schema = cmp.Or(g.Schema, " ") // it is stored as empty, and does not mean the current database
+		} else {
+			p.checkName(g.Schema, errno.WrongDbName) // the grant tables would store another name
 		}
 	}
 	if !g.AllObjects {
