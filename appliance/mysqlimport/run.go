@@ -232,6 +232,9 @@ func (im *importer) copyAll(ctx context.Context, earlier *state, isSlave bool) (
 	if err != nil {
 		return nil, err
 	}
+	if err := im.noteDatabaseOptions(checked.databases); err != nil {
+		return nil, err
+	}
 	im.noteNoWayBack()
 	im.noteSettings()
 	im.noteFulltext(checked.tables)

@@ -163,12 +163,13 @@ var unloggedVariables = []string{"system_time_zone", "group_concat_max_len", "di
 
 // behaviourVariables change what applications see, so the import warns if they differ.
 var behaviourVariables = append([]string{"sql_mode", "time_zone", "collation_server", "tx_isolation", "event_scheduler", "max_allowed_packet",
-	"auto_increment_increment", "auto_increment_offset", "default_storage_engine", "ft_min_word_len"}, unloggedVariables...)
+	"auto_increment_increment", "auto_increment_offset", "default_storage_engine", "ft_min_word_len", "lc_time_names"}, unloggedVariables...)
 
 // behaviourVariablesOf8 are compared in addition if the target has the personality 8.4.
 var behaviourVariablesOf8 = []string{"explicit_defaults_for_timestamp", "default_collation_for_utf8mb4", "innodb_ft_min_token_size", "innodb_ft_enable_stopword",
 	"innodb_ft_server_stopword_table", "mandatory_roles", "activate_all_roles_on_login", "partial_revokes", "default_password_lifetime",
-	"require_secure_transport", "sql_generate_invisible_primary_key", "sql_require_primary_key"}
+	"password_history", "password_reuse_interval", "password_require_current", "check_proxy_users", "require_secure_transport",
+	"block_encryption_mode", "default_table_encryption", "sql_generate_invisible_primary_key", "sql_require_primary_key"}
 
 func differingVariables(source, target *server, names []string) (list []string) {
 	for _, name := range names {
