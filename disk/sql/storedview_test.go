@@ -57,7 +57,11 @@ func TestViewKeepsOperands(t *testing.T) {
 	g.run("INSERT INTO t VALUES (1)", "")
 	for _, item := range []string{"5 * (id IN (SELECT id FROM t))", "(id >= ALL (SELECT id FROM t)) + 4", "4 + ((id IN (SELECT id FROM t)) BETWEEN 1 AND 2)",
 		"4 + ('a_' LIKE 'a|_' ESCAPE CHAR(124))", "4 + ((2 IN (SELECT 2)) IN (SELECT 1))", "4 + (1 LIKE (2 IN (SELECT 2)))",
-		"4 + (1 BETWEEN (2 IN (SELECT 2)) AND (2 > ALL (SELECT 1)))"} {
+		"4 + (1 BETWEEN (2 IN (SELECT 2)) AND (2 > ALL (SELECT 1)))", "5 * (id IN ((SELECT id FROM t)))", "5 * (NOT id NOT IN (SELECT id FROM t))",
+		"4 + ((id IN (SELECT id FROM t)) + INTERVAL 1 DAY IS NULL)", "4 + ((id IN (SELECT id FROM t)) COLLATE latin1_bin)",
+		"4 + ((id > ANY (SELECT 0)) MEMBER OF ('[1, true]'))", "4 + (TRUE MEMBER OF ('[true]'))",
+		"4 + (COLLATION((-id) COLLATE latin1_bin) = 'latin1_bin')", "5 + LENGTH(x'') + LENGTH(b'')",
+		"(SELECT id+4 FROM t ORDER BY `id+4`)", "(SELECT id+4 FROM t HAVING `id+4` > 0)"} {
 		g.run("CREATE OR REPLACE VIEW v AS SELECT "+item+" n FROM t", "")
 		g.run("SELECT n FROM v", "n\n5")
 	}

@@ -36,9 +36,7 @@ func (w *deparser) writeCall(e ast.Expr) {
 		w.writeExpr(e.X)
 		w.write(" as ", w.castType(&e.Type), ")")
 	case *ast.Collate:
-		w.write("(")
-		w.writeExpr(e.X)
-		w.write(" collate ", e.Name, ")")
+		w.writeCollate(e)
 	case *ast.Case:
 		w.writeCase(e)
 	case *ast.Trim:
@@ -47,7 +45,7 @@ func (w *deparser) writeCall(e ast.Expr) {
 		w.write("(match ")
 		w.writeList(e.Columns)
 		w.write(" against (")
-		w.writeExpr(e.Against)
+		w.writeOperand(e.Against)
 		w.write(either(e.Boolean, " in boolean mode", ""), either(e.Expansion, " with query expansion", ""), "))")
 	case *ast.DefaultOf:
 		w.write("default(")
@@ -60,11 +58,19 @@ func (w *deparser) writeCall(e ast.Expr) {
 	}
 }
 
+func (w *deparser) writeCollate(c *ast.Collate) {
+	u, prefixed := c.X.(*ast.Unary)
+	prefixed = prefixed && (u.Op == ast.OpNegate || u.Op == ast.OpBitInvert) // COLLATE binds more tightly
+	w.write(either(prefixed, "((", "("))
+	w.writeOperand(c.X)
+	w.write(either(prefixed, ")", ""), " collate ", c.Name, ")")
+}
+
 // takesJSON reports whether a call converts its arguments to JSON values.
 func takesJSON(e ast.Expr) bool {
 	switch e := e.(type) {
 	case *ast.Call:
-		return strings.HasPrefix(e.Name, "json_")
+		return strings.HasPrefix(e.Name, "json_") || e.Name == ast.MemberOf
 	case *ast.Aggregate:
 		return strings.HasPrefix(e.Name, "json_")
 	case *ast.WindowCall:

@@ -61,11 +61,16 @@ func (w *deparser) writeInfix(x ast.Expr, op string, y ast.Expr) {
 	w.write(")")
 }
 
-// writeOperand writes an operand of an infix operator. IN, ANY and ALL with a subquery have no parentheses of their own.
+// writeOperand writes an operand of an infix or postfix operator. IN, ANY and ALL with a subquery have no parentheses of
+// their own.
 func (w *deparser) writeOperand(e ast.Expr) {
-	in, isIn := e.(*ast.In)
-	_, bare := e.(*ast.Quantified)
-	bare = bare || isIn && in.Query != nil && !in.Not
+	bare := false
+	switch e := ast.PushDownNot(e, w.inCondition).(type) {
+	case *ast.Quantified:
+		bare = true
+	case *ast.In:
+		bare = !e.Not && soughtIn(e) != nil
+	}
 	w.write(either(bare, "(", ""))
 	w.writeExpr(e)
 	w.write(either(bare, ")", ""))
@@ -143,7 +148,7 @@ func (w *deparser) writePredicate(e ast.Expr) {
 		w.writeQuantified(e)
 	case *ast.Interval:
 		w.write("(")
-		w.writeExpr(e.X)
+		w.writeOperand(e.X)
 		w.write(either(e.Subtract, " - ", " + "), "interval ")
 		w.writeExpr(e.Amount)
 		w.write(" ", units[e.Unit], ")")
@@ -174,16 +179,16 @@ func (w *deparser) writeLiteral(l *ast.Literal) {
 	case ast.LiteralNull:
 		w.write("NULL")
 	case ast.LiteralTrue:
-		w.write(either(w.usesJSON, "true", "1"))
+		w.write(either(w.usesJSON || w.f.Revised, "true", "1"))
 	case ast.LiteralFalse:
-		w.write(either(w.usesJSON, "false", "0"))
+		w.write(either(w.usesJSON || w.f.Revised, "false", "0"))
 	case ast.LiteralDefault:
 		w.write("default")
 	case ast.LiteralHex, ast.LiteralBit:
 		if l.Charset != "" {
 			w.write("_", l.Charset)
 		}
-		w.write("0x")
+		w.write(either(len(l.Text) == 0, "X''", "0x")) // 0x without digits is a name
 		for _, c := range l.Text {
 			w.text = append(w.text, "0123456789ABCDEF"[c>>4], "0123456789ABCDEF"[c&15])
 		}
@@ -286,20 +291,25 @@ func (w *deparser) writeIs(e *ast.Is) {
 	w.write(" is", not(e.Not), map[ast.LiteralKind]string{ast.LiteralNull: " null)", ast.LiteralTrue: " true)", ast.LiteralFalse: " false)"}[e.What])
 }
 
-func (w *deparser) writeIn(e *ast.In) {
+// soughtIn returns the query of IN (SELECT …) and IN ((SELECT …)), or nil.
+func soughtIn(e *ast.In) *ast.Query {
 	if len(e.List) == 1 {
-		if q, ok := e.List[0].(*ast.Subquery); ok { // IN ((SELECT …))
-			e = &ast.In{X: e.X, Query: q.Query, Not: e.Not}
+		if q, ok := e.List[0].(*ast.Subquery); ok {
+			return q.Query
 		}
 	}
-	switch {
-	case e.Query != nil:
+	return e.Query
+}
+
+func (w *deparser) writeIn(e *ast.In) {
+	switch query := soughtIn(e); {
+	case query != nil:
 		if e.Not {
 			w.write("(not(")
 		}
 		w.writeOperand(e.X)
 		w.write(" in ")
-		w.writeSubquery(e.Query)
+		w.writeSubquery(query)
 		if e.Not {
 			w.write("))")
 		}

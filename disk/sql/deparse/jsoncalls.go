@@ -8,7 +8,7 @@ import (
 
 func (w *deparser) writeMemberOf(c *ast.Call) {
 	w.write("(")
-	w.writeExpr(c.Args[0])
+	w.writeOperand(c.Args[0])
 	w.write(" member of ")
 	w.writeArguments(c.Args[1:])
 	w.write(")")

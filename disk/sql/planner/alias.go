@@ -45,14 +45,15 @@ func (s *scope) resolveOuterAlias(c *ast.Column) (eval.Expression, error) {
 
 // An itemReference is a name in a view's definition that refers to an item of a select list.
 type itemReference struct {
-	name *ast.Column
-	item *ast.SelectItem
+	name       *ast.Column
+	item       *ast.SelectItem
+	inSubquery bool // the item belongs to a subquery
 }
 
 // noteItemReference records that a name refers to a select item, if a view is being defined.
 func (s *scope) noteItemReference(c *ast.Column, item int) {
 	if p := s.planner; p.QualifyNames && p.viewDepth == 0 && item < len(s.list) {
-		p.itemReferences = append(p.itemReferences, itemReference{c, &s.list[item]})
+		p.itemReferences = append(p.itemReferences, itemReference{c, &s.list[item], s.outer != nil})
 	}
 }
 
@@ -76,6 +77,9 @@ func (p *Planner) NameViewColumns(q *ast.Query, names []string) {
 		items[i].Alias, items[i].HasAlias = name, true
 	}
 	for _, r := range p.itemReferences {
+		if _, isColumn := r.item.Expr.(*ast.Column); r.inSubquery && !isColumn && !r.item.HasAlias { // the view stores another text for the expression
+			r.item.Alias, r.item.HasAlias = r.name.Name, true
+		}
 		if r.item.HasAlias {
 			r.name.Name = r.item.Alias
 		}

@@ -4,6 +4,8 @@
 // Panda runs inside the test process on a new data directory, so the scripts need no MySQL, run under -short
 // and count for -coverpkg.
 //
+// TestScriptsThroughViews also reads the queries of some packages through views, to check the text that a view stores.
+//
 // # Format
 //
 // A script is a list of statements, each followed by its answer:
