@@ -192,7 +192,7 @@ func (l *sessionLog) describe(statement ast.Statement, parameters []values.Value
 			d.intent.Remedy = remedyNone
 		}
 	case *ast.CreateView:
-		d.tables, d.compose = true, func() []byte { return l.viewText(q) }
+		d.tables, d.UsesZone, d.compose = true, hasTimestampLiteral(q), func() []byte { return l.viewText(q) }
 	case *ast.DropView:
 		d.tables, d.intent.Remedy = true, remedyFinish
 	case *ast.CreateTrigger:
@@ -244,7 +244,13 @@ func (l *sessionLog) describeMaintenance(d *loggedDDL, q *ast.Admin, isUnknownTo
 }
 
 func usesZone(q *ast.CreateTable) bool {
-	return q.Partition != nil || slices.ContainsFunc(q.Columns, func(c ast.ColumnDefinition) bool { return c.Type.Name == "timestamp" })
+	return q.Partition != nil || hasTimestampLiteral(q) ||
+		slices.ContainsFunc(q.Columns, func(c ast.ColumnDefinition) bool { return c.Type.Name == "timestamp" })
+}
+
+// hasTimestampLiteral reports whether a definition has a literal whose offset, if any, is resolved in the session's time zone.
+func hasTimestampLiteral(q ast.Statement) bool {
+	return ast.Find(q, func(l *ast.Literal) bool { return l.Temporal == ast.KeywordTimestamp })
 }
 
 func (l *sessionLog) describeSchema(d *loggedDDL, name string, mode mdl.Mode) {

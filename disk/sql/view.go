@@ -13,6 +13,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/deparse"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/eval"
+	"github.com/pandabeardb/panda/disk/sql/functions"
 	"github.com/pandabeardb/panda/disk/sql/mdl"
 	"github.com/pandabeardb/panda/disk/sql/planner"
 )
@@ -78,6 +79,7 @@ func (s schemaChange) createView(q *ast.CreateView) error {
 	if err := ddl.CheckUniqueNames(deparse.ColumnNames(q.Query.FirstSelect().Items)); err != nil {
 		return err
 	}
+	functions.ResolveOffsets(q.Query, p.Session)
 	v := s.buildViewDefinition(q, p.ReadsJSON())
 	if v.Check > 0 && !(v.Updatable && s.supportsCheckOption(q.Query.Selects[0].From)) {
 		return errno.New(errno.ViewNonupdCheck, schema, q.View.Name)

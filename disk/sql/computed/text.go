@@ -11,6 +11,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/deparse"
 	"github.com/pandabeardb/panda/disk/sql/eval"
+	"github.com/pandabeardb/panda/disk/sql/functions"
 	"github.com/pandabeardb/panda/disk/sql/parser"
 	"github.com/pandabeardb/panda/internal/syncmap"
 )
@@ -18,6 +19,7 @@ import (
 // Text returns the stored form of an expression that a session has sent. The expression must have compiled.
 func Text(e ast.Expr, s *eval.Session) string {
 	e = *ast.Clone(&e)
+	functions.ResolveOffsets(e, s)
 	connection := s.Personality.ShownCharset(eval.CollationInfo(s.Collation).Charset)
 	ast.Inspect(e, func(node any) bool {
 		if l, ok := node.(*ast.Like); ok && l.Escape == nil && s.Mode&eval.ModeNoBackslashEscapes != 0 {

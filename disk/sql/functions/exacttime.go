@@ -173,3 +173,21 @@ func TemporalLiteral(s *eval.Session, text *eval.Literal, keyword ast.TemporalKe
 	}
 	return eval.NewLiteral(values.OfFractional(kind, m, t.Fraction), t), nil
 }
+
+// ResolveOffsets converts each TIMESTAMP literal of a tree that has a time zone offset to the session's time zone, so
+// that a stored definition has the same value in every session.
+func ResolveOffsets(root any, s *eval.Session) {
+	if !s.Personality.RoundsFractions() { // the literal is a string
+		return
+	}
+	ast.Inspect(root, func(node any) bool {
+		if l, ok := node.(*ast.Literal); ok && l.Temporal == ast.KeywordTimestamp && l.Charset == "" {
+			text := values.OfString(l.Text)
+			if moved := text.ResolveOffset(s.Zone); moved.IsTemporal() {
+				moved = values.OfFractional(values.DateTime, moved.AsTemporal(), fractionOfText(s, l.Text))
+				l.Text = moved.Text(nil)
+			}
+		}
+		return true
+	})
+}

@@ -167,15 +167,19 @@ func fractionOf(s *eval.Session, e eval.Expression) uint8 {
 	}
 	if t.Class() == values.ClassString {
 		if v, known := eval.ConstantNonNull(s, e); known {
-			text := v.Bytes()
-			if s.Personality.RoundsFractions() && bytes.Count(text, []byte{'.'}) > 1 { // a date such as 2024.01.31
-				_, text, _ = bytes.Cut(text, []byte{':'})
-			}
-			_, digits, _ := bytes.Cut(text, []byte{'.'})
-			return uint8(min(len(digits)-len(bytes.TrimLeft(digits, "0123456789")), disk.FractionMax))
+			return fractionOfText(s, v.Bytes())
 		}
 	}
 	return min(t.Decimals, disk.FractionMax)
+}
+
+// fractionOfText returns the number of fractional digits in the text of a time.
+func fractionOfText(s *eval.Session, text []byte) uint8 {
+	if s.Personality.RoundsFractions() && bytes.Count(text, []byte{'.'}) > 1 { // a date such as 2024.01.31
+		_, text, _ = bytes.Cut(text, []byte{':'})
+	}
+	_, digits, _ := bytes.Cut(text, []byte{'.'})
+	return uint8(min(len(digits)-len(bytes.TrimLeft(digits, "0123456789")), disk.FractionMax))
 }
 
 // mergeFractions makes the result a fractional time if all candidate types are temporal and at least one has a

@@ -71,6 +71,22 @@ func TestReplayStoresTheSameRows(t *testing.T) {
 	}
 }
 
+func TestReplayResolvesOffsetsInTheCreatorsZone(t *testing.T) {
+	const literal = "TIMESTAMP'2020-01-01 00:00:00+00:00'"
+	for _, definition := range []string{
+		"CREATE VIEW v AS SELECT 1 n, " + literal + " d",
+		"CREATE TABLE u (n INT, d DATETIME DEFAULT (" + literal + ")); INSERT INTO u (n) VALUES (1)",
+	} {
+		s := start(t, newerFolder(t))
+		must(t, connect(t, s.Server, "test"), "SET time_zone = '+13:00', binlog_format = STATEMENT; "+definition)
+		other := start(t, newerFolder(t))
+		must(t, connect(t, other.Server, ""), "DROP DATABASE test")
+		if replayed, err := s.replayInto(t, other.Server); err != nil || replayed != content(t, s.Server) {
+			t.Errorf("%s: %v\n%s", definition, err, replayed)
+		}
+	}
+}
+
 func TestReplayUndoesTheCallsOfAFailedStatement(t *testing.T) {
 	s := start(t, diotest.New())
 	c := connect(t, s.Server, "test")
