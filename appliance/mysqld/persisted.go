@@ -51,3 +51,14 @@ func (c *Config) applyPersisted(g *variables.Global, p *variables.Persisted, log
 	})
 	return err
 }
+
+// PersistedNames returns the variables of SET PERSIST, if the node serves its own data directory.
+func (s *Service) PersistedNames() (names []string) {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	if s.own != nil {
+		p, _ := s.config.readPersisted(s.own.dir) // the server has read the same file at its start
+		s.config.eachPersisted(p, func(name, _ string) { names = append(names, name) })
+	}
+	return names
+}

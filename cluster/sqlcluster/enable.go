@@ -211,6 +211,10 @@ func (n *Node) offerTables(ctx context.Context, s *topology.State, o *Order) (no
 	if err != nil {
 		return "", err
 	}
+	note = fmt.Sprintf("The cluster serves a copy of %s. The original is no longer used or changed.", n.server.Options().DataDir)
+	if names := n.server.PersistedNames(); names != nil {
+		note += "\nWarning: the values of SET PERSIST no longer apply. Repeat them with SET GLOBAL, which lasts in a cluster: " + strings.Join(names, ", ")
+	}
 	if err = n.changeConsent(func(c *consent) { c.Offered = s.Cluster }); err == nil {
 		err = m.ChangeMySQL(ctx, change)
 	}
@@ -218,7 +222,7 @@ func (n *Node) offerTables(ctx context.Context, s *topology.State, o *Order) (no
 		allowPrepare()
 		return "", err
 	}
-	return fmt.Sprintf("The cluster serves a copy of %s. The original is no longer used or changed.", n.server.Options().DataDir), nil
+	return note, nil
 }
 
 var errKeepsOwn = errors.New("the node goes on serving its own tables")

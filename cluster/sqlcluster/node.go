@@ -45,6 +45,8 @@ type Server interface {
 
 	// InspectOwn calls f with the node's own data directory. It fails unless the node is serving that directory.
 	InspectOwn(f func(dir *datadir.Dir, hasTables bool) error) error
+	// PersistedNames returns the variables that SET PERSIST has stored in that directory.
+	PersistedNames() []string
 	// Options returns the options that the cluster depends on.
 	Options() Options
 	// Assemble builds the SQL server of a replica. The caller must call the returned function before it closes that

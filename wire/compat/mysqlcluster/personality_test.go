@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/pandabeardb/panda/internal/testenv"
@@ -78,4 +79,15 @@ func TestOperatingMySQL84(t *testing.T) {
 	n.Start()
 	n.Order("init", "--mysql")
 	expect(t, n, read, want)
+}
+
+// A cluster does not read the file of SET PERSIST, so the command that enables MySQL must name its variables.
+func TestEnablingNamesPersistedVariables(t *testing.T) {
+	testenv.LongOnly(t)
+	n := New(t, Options{Loopback: true, Args: func(int) []string { return []string{"--mysql-version", "8.4"} }}).Add()
+	n.Start()
+	n.Must("SET PERSIST wait_timeout = 100, PERSIST max_connections = 70")
+	if out := runPanda(t, n, "cluster", "--at", n.localAddress(adminPort), "init", "--mysql"); !strings.Contains(out, "in a cluster: wait_timeout, max_connections") {
+		t.Errorf("no warning:\n%s", out)
+	}
 }
