@@ -32,6 +32,37 @@ func TestStalledDumpReaderIsClosed(t *testing.T) {
 	}
 }
 
+func TestSilentReplicaIsClosed(t *testing.T) {
+	r := newRigWith(t, 16<<20, true)
+	r.dial().call("config", "set", "repl-timeout", "5")
+	send := func(s *session, words ...string) {
+		s.Feed(resp.AppendRequest(nil, words...), &wire.Out{NowMS: r.nowMS})
+	}
+	var all []*session
+	for _, request := range []string{"psync ? -1", "psync ? -1", "psync ? -1", "sync"} {
+		s := r.dial().session.(*session)
+		send(s, strings.Fields(request)...)
+		s.Resume(&wire.Out{NowMS: r.nowMS})
+		defer s.Close(wire.ByPeer)
+		all = append(all, s)
+	}
+	live, silent, loading, tool := all[0], all[1], all[2], all[3]
+	send(tool, "replconf", "ack", "0")
+	send(silent, "replconf", "ack", "0")
+	for seconds := 4; seconds < 30; seconds += 4 {
+		send(live, "replconf", "ack", "0")
+		r.nowMS += 4000
+		r.server.Tick(0, r.nowMS)
+		r.server.Tick(1, r.nowMS)
+		if live.Killed() || loading.Killed() || tool.Killed() || silent.Killed() != (seconds > 5) {
+			t.Fatalf("closed after %d s: live %v, loading %v, tool %v, silent %v", seconds, live.Killed(), loading.Killed(), tool.Killed(), silent.Killed())
+		}
+		for _, s := range all {
+			s.Resume(&wire.Out{NowMS: r.nowMS}) // the socket accepts the pings
+		}
+	}
+}
+
 // After the flush, the keys are written again, and their old memory is swept and reused.
 func TestFlushDuringDump(t *testing.T) {
 	for _, flush := range []string{"flushall", "flushall async", "flushdb", "swapdb 0 1"} {

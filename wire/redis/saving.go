@@ -90,19 +90,23 @@ func (s *session) Syncing() *dump.Syncing { return &s.syncing }
 
 // Dumped returns the keyspace for a dump that this client is about to read.
 func (s *session) Dumped() rdb.Keyspace {
-	if w := s.worker; !slices.Contains(w.dumpReaders, s) {
-		w.dumpReaders = append(w.dumpReaders, s)
-	}
+	s.watchForStall()
 	return s.worker.server.dumped()
 }
 
-// closeStalledDumpReaders closes the clients that have stalled for repl-timeout while reading their dump. While such a
-// dump is open, writers must preserve old values for it.
-func (w *worker) closeStalledDumpReaders() {
-	w.dumpReaders = slices.DeleteFunc(w.dumpReaders, func(s *session) bool { return !s.syncing.Dumps() })
-	for _, s := range slices.Clone(w.dumpReaders) {
-		if s.syncing.IsStalled(w.SeenMS, 1000*s.Number("repl-timeout")) && !s.killed.Load() {
-			w.server.env.Logger.Warn("Client closed: it stopped reading its dump for longer than repl-timeout", "id", s.id, "addr", s.address())
+func (s *session) watchForStall() {
+	if w := s.worker; !slices.Contains(w.syncingClients, s) {
+		w.syncingClients = append(w.syncingClients, s)
+	}
+}
+
+// closeStalledReplicas closes the replicas and other readers of dumps that have stalled for repl-timeout. Writers must
+// preserve old values for an open dump, and queue their changes for a replica.
+func (w *worker) closeStalledReplicas() {
+	w.syncingClients = slices.DeleteFunc(w.syncingClients, func(s *session) bool { return !s.syncing.Follows() })
+	for _, s := range slices.Clone(w.syncingClients) {
+		if s.syncing.IsStalled(w.SeenMS, 1000*s.Number("repl-timeout")) && !s.waits() && !s.killed.Load() {
+			w.server.env.Logger.Warn("Client closed: it stopped reading its dump or acknowledging changes for longer than repl-timeout", "id", s.id, "addr", s.address())
 			s.kill(nil)
 		}
 	}
@@ -141,6 +145,7 @@ func (s *session) ResumeReplica(id string, offset int64) (c *replication.Replica
 	if c, rest = s.worker.server.replica.Replicas.Return(id, offset); c != nil {
 		c.SetWake(s.nudge)
 		s.shown.copy.Store(c)
+		s.watchForStall()
 	}
 	return c, rest
 }
@@ -169,7 +174,7 @@ func (s *session) feedReplica() bool {
 // unfollow cleans up after a replica's connection has ended. A fully synchronized replica may resume later.
 func (s *session) unfollow() {
 	s.syncing.Close()
-	s.worker.dumpReaders = slices.DeleteFunc(s.worker.dumpReaders, func(other *session) bool { return other == s })
+	s.worker.syncingClients = slices.DeleteFunc(s.worker.syncingClients, func(other *session) bool { return other == s })
 	c := s.shown.copy.Load()
 	switch copies := &s.worker.server.replica.Replicas; {
 	case c == nil:

@@ -245,7 +245,7 @@ func (s *Server) Tick(loop int, nowMS int64) {
 	s.workers[loop].tidyScripts()
 	s.workers[loop].removeExpiredFields()
 	s.workers[loop].releaseBuffers()
-	s.workers[loop].closeStalledDumpReaders()
+	s.workers[loop].closeStalledReplicas()
 	if loop == 0 {
 		memlimit.ReleaseIfIdle(nowMS)
 		s.updateOutputBudget()

@@ -67,7 +67,7 @@ type worker struct {
 	pinnedBytes       int            // the size of the values that this turn has pinned
 	spareTransactions []*transaction // see newTransaction
 
-	dumpReaders []*session // the loop's clients that have requested a dump
+	syncingClients []*session // the loop's replicas, and its other clients that have requested a dump
 
 	forwardedUsers map[string]*acl.User // indexed by their rules; see doAsUser
 

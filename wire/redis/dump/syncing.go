@@ -27,7 +27,7 @@ type Syncing struct {
 	pass      *rdb.Pass // nil: no dump is being sent
 	mark      string    // ends the dump; "": the length was sent first
 	askedMS   int64     // when the client last finished reading the available part of the dump
-	offered   int       // the bytes that the client was given at askedMS
+	offered   int       // the bytes that the client was given at askedMS; after the dump, the most at once since its last ACK
 
 	replica *replication.Replica // nil: the client gets no changes
 	named   bool                 // the client knows the replication ID, so it can resume
@@ -36,6 +36,7 @@ type Syncing struct {
 	more    bool                 // more changes are ready to be sent
 	sentMS  int64                // when data was last sent
 	pingMS  int64                // the idle time after which a PING is sent
+	heardMS int64                // when the replica last showed that it is alive; 0: it has not acknowledged anything yet
 	retryMS int64                // when to try again; 0: when there is new data
 }
 
@@ -47,6 +48,8 @@ const (
 	// wholeDumpMax limits the size of a dump if the client must be told that size in advance.
 	wholeDumpMax = 256 << 20
 
+	// ackEveryMS is how often a replica reports its offset.
+	ackEveryMS = 1000
 	// retryAfterMS is how long changes wait while a script runs.
 	retryAfterMS = 10
 	// busyTries is how many times one turn may find a key locked before the dump pauses.
@@ -111,6 +114,7 @@ func (x *Syncing) acknowledge(c *command.Call, arg int) {
 	if !ok || x.replica == nil || x.pass != nil {
 		return
 	}
+	x.heardMS, x.offered = c.LoopMS(), 0
 	x.replica.Acknowledge(offset, c.LoopMS())
 	if arg+2 < len(c.Args) && c.Is(arg+1, "fack") {
 		synced, _ := resp.ParseInt(c.Args[arg+2])
@@ -211,6 +215,7 @@ func (x *Syncing) partialResync(c *command.Call) bool {
 		return false
 	}
 	x.replica, x.more, x.named = back, true, true
+	x.heardMS, x.offered = c.LoopMS(), len(rest)
 	c.Simple("CONTINUE")
 	c.Buf = append(c.Buf, rest...)
 	return true
@@ -249,12 +254,14 @@ func (x *Syncing) Close() {
 	}
 }
 
-// Dumps reports whether a dump is being made for the client.
-func (x *Syncing) Dumps() bool { return x.pass != nil }
-
-// IsStalled reports whether the client takes longer than timeoutMS to read dumpAhead bytes of its dump.
+// IsStalled reports whether the client takes longer than timeoutMS to read dumpAhead bytes of its dump, or has stopped
+// acknowledging the changes for that long. A client that has never acknowledged anything may be loading its dump, and
+// one that sent SYNC, such as redis-cli --replica, acknowledges only the dump.
 func (x *Syncing) IsStalled(nowMS, timeoutMS int64) bool {
-	return nowMS-x.askedMS > timeoutMS*int64(max(1, x.offered/dumpAhead))
+	if timeoutMS *= int64(max(1, x.offered/dumpAhead)); x.pass != nil {
+		return nowMS-x.askedMS > timeoutMS
+	}
+	return x.named && x.heardMS != 0 && nowMS-x.heardMS > timeoutMS+ackEveryMS
 }
 
 // Sends reports whether more data is ready to be sent as soon as the client has read its output.
@@ -304,6 +311,9 @@ func (x *Syncing) More(c *command.Call, busy bool) bool {
 
 // sendChanges writes the pending changes, or a PING if the link is idle.
 func (x *Syncing) sendChanges(c *command.Call, busy bool) bool {
+	if x.heardMS != 0 && (x.more || busy) { // its acknowledgements are not read meanwhile
+		x.heardMS = c.LoopMS()
+	}
 	if x.more = false; busy {
 		x.retryMS = c.LoopMS() + retryAfterMS
 		return true
@@ -323,7 +333,7 @@ func (x *Syncing) sendChanges(c *command.Call, busy bool) bool {
 	}
 	if len(c.Buf) > before {
 		x.replica.RecordSent(c.Buf[before:], int(s.Number("repl-backlog-size")))
-		x.sentMS = c.LoopMS()
+		x.sentMS, x.offered = c.LoopMS(), max(x.offered, len(c.Buf)-before)
 	}
 	return true
 }
