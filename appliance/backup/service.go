@@ -238,26 +238,6 @@ func (w deadlineWriter) Write(p []byte) (int, error) {
 	return w.conn.Write(p)
 }
 
-// relay forwards a request to another member, and then copies data in both directions.
-func (s *Service) relay(ctx context.Context, q *request, in *frameReader, out io.Writer) error {
-	conn, err := s.Cluster.Dial(ctx, q.Node)
-	if err != nil {
-		return err
-	}
-	defer conn.Close()
-	defer context.AfterFunc(ctx, func() { conn.Close() })()
-	if err := writeMessage(conn, q); err != nil {
-		return err
-	}
-	go func() { // ends when Serve closes the client's connection
-		if _, err := io.Copy(conn, in.in); err == nil {
-			conn.Close() // after a failed write, the member's error message must still be read
-		}
-	}()
-	io.Copy(out, conn) // on failure, just close: an error frame might land inside another frame
-	return nil
-}
-
 func (s *Service) self() route.NodeID {
 	if s.Cluster == nil {
 		return 0
