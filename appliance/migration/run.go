@@ -69,7 +69,7 @@ func Run(ctx context.Context, c Config, p *Progress) error {
 	if c.File != "" {
 		return runFile(ctx, c, p)
 	}
-	s := &source{endpoint: c.Source, port: c.Port, progress: p, asked: make(chan struct{}, 1), syncLog: c.SyncLog}
+	s := newSource(&c, p)
 	for _, spool := range []**spool{&s.dump, &s.commands} {
 		var err error
 		if *spool, err = newSpool(c.Spool); err != nil {

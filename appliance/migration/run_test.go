@@ -272,6 +272,14 @@ func TestSourceThatIsGone(t *testing.T) {
 	}
 }
 
+func TestEverySourceHasReadTimeout(t *testing.T) {
+	for given, want := range map[time.Duration]time.Duration{0: defaultQuiet, time.Hour: time.Hour} {
+		if have := newSource(&Config{Source: Endpoint{Quiet: given}}, nil).endpoint.Quiet; have != want {
+			t.Errorf("%v became %v", given, have)
+		}
+	}
+}
+
 func TestEndpoint(t *testing.T) {
 	for text, want := range map[string]Endpoint{
 		"redis://db1":                  {Network: "tcp", Address: "db1:6379"},

@@ -41,7 +41,16 @@ const (
 	ackEvery   = time.Second
 	retryEvery = time.Second
 	retryFor   = time.Minute
+	// defaultQuiet is Redis's default repl-timeout. TCP keepalive cannot replace it: a hung process still answers the
+	// probes, and none are sent while an acknowledgement is in flight.
+	defaultQuiet = time.Minute
 )
+
+func newSource(c *Config, p *Progress) *source {
+	s := &source{endpoint: c.Source, port: c.Port, progress: p, asked: make(chan struct{}, 1), syncLog: c.SyncLog}
+	s.endpoint.Quiet = cmp.Or(s.endpoint.Quiet, defaultQuiet)
+	return s
+}
 
 // offset returns the replication offset up to which data has arrived.
 func (s *source) offset() int64 { return s.start + s.commands.came() }
