@@ -51,4 +51,9 @@ func TestStoredLikeKeepsItsEscape(t *testing.T) {
 		}
 		expectAnswers(t, s, "DROP TABLE t", "ok")
 	}
+	// MySQL shows no ESCAPE clause, and a pattern without a backslash needs none.
+	expectAnswers(t, s, noEscapes, "ok", "CREATE TABLE t (s VARCHAR(9), CHECK (s LIKE 'é%'), CHECK ('a' LIKE s))", "ok")
+	if shown := answered(s, "SHOW CREATE TABLE t"); !strings.Contains(shown, "%'))") || !strings.Contains(shown, "`s` escape ") {
+		t.Error(shown)
+	}
 }

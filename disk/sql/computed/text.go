@@ -22,7 +22,7 @@ func Text(e ast.Expr, s *eval.Session) string {
 	functions.ResolveOffsets(e, s)
 	connection := s.Personality.ShownCharset(eval.CollationInfo(s.Collation).Charset)
 	ast.Inspect(e, func(node any) bool {
-		if l, ok := node.(*ast.Like); ok && l.Escape == nil && s.Mode&eval.ModeNoBackslashEscapes != 0 {
+		if l, ok := node.(*ast.Like); ok && l.Escape == nil && s.Mode&eval.ModeNoBackslashEscapes != 0 && mayHaveBackslash(l.Pattern) {
 			l.Escape = &ast.Literal{Kind: ast.LiteralString} // the stored text is evaluated without that mode
 		}
 		if l, ok := node.(*ast.Literal); ok && l.Temporal == 0 && (l.Kind == ast.LiteralString || l.Kind == ast.LiteralNational) {
@@ -33,6 +33,12 @@ func Text(e ast.Expr, s *eval.Session) string {
 	return string(deparse.AppendDefinition(nil, e, &deparse.Options{
 		Charset: connection, WeekMode: s.Limits.DefaultWeek, RegexpAsCall: s.Personality.ShowsDictionaryDefinitions(),
 	}))
+}
+
+// mayHaveBackslash reports whether a pattern may contain a backslash, which some character sets encode in two bytes.
+func mayHaveBackslash(pattern ast.Expr) bool {
+	l, ok := pattern.(*ast.Literal)
+	return !ok || slices.Contains(l.Text, '\\') || !utf8.Valid(l.Text)
 }
 
 // addIntroducer makes a string independent of the connection. A string that is not UTF-8 becomes hexadecimal.
