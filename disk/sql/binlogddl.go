@@ -156,7 +156,7 @@ func (l *sessionLog) describe(statement ast.Statement, parameters []values.Value
 	}
 	switch q := statement.(type) {
 	case *ast.CreateTable:
-		if d.tables, d.UsesZone = true, usesZone(q); s.replica != nil { // a replica can undo CREATE TABLE
+		if d.tables, d.UsesZone = true, l.usesZone(q); s.replica != nil { // a replica can undo CREATE TABLE
 			d.intent.Remedy = remedyDrop
 		}
 		if q.Like != nil && isUnknownToSlaves(q.Like) {
@@ -192,7 +192,7 @@ func (l *sessionLog) describe(statement ast.Statement, parameters []values.Value
 			d.intent.Remedy = remedyNone
 		}
 	case *ast.CreateView:
-		d.tables, d.UsesZone, d.compose = true, hasTimestampLiteral(q), func() []byte { return l.viewText(q) }
+		d.tables, d.UsesZone, d.compose = true, l.hasZoneOffset(q), func() []byte { return l.viewText(q) }
 	case *ast.DropView:
 		d.tables, d.intent.Remedy = true, remedyFinish
 	case *ast.CreateTrigger:
@@ -243,14 +243,19 @@ func (l *sessionLog) describeMaintenance(d *loggedDDL, q *ast.Admin, isUnknownTo
 	return d
 }
 
-func usesZone(q *ast.CreateTable) bool {
-	return q.Partition != nil || hasTimestampLiteral(q) ||
+func (l *sessionLog) usesZone(q *ast.CreateTable) bool {
+	return q.Partition != nil || l.hasZoneOffset(q) ||
 		slices.ContainsFunc(q.Columns, func(c ast.ColumnDefinition) bool { return c.Type.Name == "timestamp" })
 }
 
-// hasTimestampLiteral reports whether a definition has a literal whose offset, if any, is resolved in the session's time zone.
-func hasTimestampLiteral(q ast.Statement) bool {
-	return ast.Find(q, func(l *ast.Literal) bool { return l.Temporal == ast.KeywordTimestamp })
+// hasZoneOffset reports whether a definition has a literal with an offset, which may be converted to the session's time zone.
+func (l *sessionLog) hasZoneOffset(q ast.Statement) bool {
+	s := &l.session.evalSession
+	return s.Personality.RoundsFractions() && ast.Find(q, func(literal *ast.Literal) bool {
+		text := values.OfString(literal.Text)
+		moved := text.ResolveOffset(s.Zone)
+		return moved.IsTemporal()
+	})
 }
 
 func (l *sessionLog) describeSchema(d *loggedDDL, name string, mode mdl.Mode) {
@@ -632,7 +637,7 @@ func (l *sessionLog) createTable(q *ast.CreateTable, parameters []values.Value, 
 	}
 	held := &heldEnd{Output: out}
 	if err = run(held); err == nil {
-		d.UsesTemporary, d.UsesZone = true, usesZone(q)
+		d.UsesTemporary, d.UsesZone = true, l.usesZone(q)
 		err = l.WriteTemporaryDefinition(&d.Definition, s.tempTables[key].Table.Transactional())
 	}
 	if err != nil {

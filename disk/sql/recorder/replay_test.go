@@ -71,11 +71,20 @@ func TestReplayStoresTheSameRows(t *testing.T) {
 	}
 }
 
-func TestReplayResolvesOffsetsInTheCreatorsZone(t *testing.T) {
+func TestReplayResolvesOffsetsInTheWritersZone(t *testing.T) {
 	const literal = "TIMESTAMP'2020-01-01 00:00:00+00:00'"
 	for _, definition := range []string{
 		"CREATE VIEW v AS SELECT 1 n, " + literal + " d",
 		"CREATE TABLE u (n INT, d DATETIME DEFAULT (" + literal + ")); INSERT INTO u (n) VALUES (1)",
+		"CREATE TABLE u (d DATETIME DEFAULT (" + literal + ")) SELECT 1 n",
+		"CREATE TABLE u (d DATETIME AS (" + literal + ")) SELECT 1 n",
+		"CREATE TABLE u (d DATETIME) SELECT 1 n, '2020-01-01 00:00:00+00:00' d",
+		"CREATE TABLE u SELECT 1 n, " + literal + " d",
+		"CREATE TABLE u (n INT, d CHAR(19)); INSERT INTO u VALUES (1, " + literal + ")",
+		"CREATE TABLE u (n INT, d DATETIME); INSERT INTO u VALUES (1, '2020-01-01 00:00:00+00:00')",
+		"CREATE TABLE u (n INT, d DATE); INSERT INTO u VALUES (1, '2020-01-01 12:00:00+00:00')",
+		"CREATE TABLE u (n INT, d INT); INSERT INTO u VALUES (1, HOUR('2020-01-01 12:00:00+00:00'))",
+		"CREATE TABLE u (n INT, d DATETIME DEFAULT '2020-01-01 00:00:00+00:00'); INSERT INTO u (n) VALUES (1)",
 	} {
 		s := start(t, newerFolder(t))
 		must(t, connect(t, s.Server, "test"), "SET time_zone = '+13:00', binlog_format = STATEMENT; "+definition)

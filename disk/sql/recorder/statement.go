@@ -196,7 +196,7 @@ func (r *Recorder) noteContext() {
 			u.context = appendSettings(u.context, u.header, []byte(" sql_auto_is_null=ON")) // a function may insert a row and then find it
 		}
 	}
-	if f.traits&usesZone != 0 {
+	if f.traits&usesZone != 0 || r.session.Personality.RoundsFractions() { // any string may be a time with a zone offset
 		u.query.TimeZone = r.variables.Text("time_zone")
 	}
 	if f.traits&usesMicroseconds != 0 {
