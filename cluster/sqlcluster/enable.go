@@ -211,10 +211,7 @@ func (n *Node) offerTables(ctx context.Context, s *topology.State, o *Order) (no
 	if err != nil {
 		return "", err
 	}
-	note = fmt.Sprintf("The cluster serves a copy of %s. The original is no longer used or changed.", n.server.Options().DataDir)
-	if names := n.server.PersistedNames(); names != nil {
-		note += "\nWarning: the values of SET PERSIST no longer apply. Repeat them with SET GLOBAL, which lasts in a cluster: " + strings.Join(names, ", ")
-	}
+	note = n.warnOfPersisted(fmt.Sprintf("The cluster serves a copy of %s. The original is no longer used or changed.", n.server.Options().DataDir))
 	if err = n.changeConsent(func(c *consent) { c.Offered = s.Cluster }); err == nil {
 		err = m.ChangeMySQL(ctx, change)
 	}
@@ -223,6 +220,14 @@ func (n *Node) offerTables(ctx context.Context, s *topology.State, o *Order) (no
 		return "", err
 	}
 	return note, nil
+}
+
+// warnOfPersisted adds the variables of SET PERSIST to a note. The node must still serve its own data directory.
+func (n *Node) warnOfPersisted(note string) string {
+	if names := n.server.PersistedNames(); names != nil {
+		note += "\nWarning: the values of SET PERSIST no longer apply. Repeat them with SET GLOBAL, which lasts in a cluster: " + strings.Join(names, ", ")
+	}
+	return strings.TrimPrefix(note, "\n")
 }
 
 var errKeepsOwn = errors.New("the node goes on serving its own tables")
@@ -251,6 +256,7 @@ func (n *Node) enlist(ctx context.Context, s *topology.State, o *Order) (note st
 		if err != nil {
 			return note, err
 		}
+		note = n.warnOfPersisted(note)
 	}
 	d, err := openDisk(n.config.ReplicaDir)
 	if err != nil {

@@ -84,10 +84,16 @@ func TestOperatingMySQL84(t *testing.T) {
 // A cluster does not read the file of SET PERSIST, so the command that enables MySQL must name its variables.
 func TestEnablingNamesPersistedVariables(t *testing.T) {
 	testenv.LongOnly(t)
-	n := New(t, Options{Loopback: true, Args: func(int) []string { return []string{"--mysql-version", "8.4"} }}).Add()
+	c := New(t, Options{Loopback: true, Args: func(int) []string { return []string{"--mysql-version", "8.4"} }})
+	n, second := c.Add(), c.Add()
 	n.Start()
 	n.Must("SET PERSIST wait_timeout = 100, PERSIST max_connections = 70")
 	if out := runPanda(t, n, "cluster", "--at", n.localAddress(adminPort), "init", "--mysql"); !strings.Contains(out, "in a cluster: wait_timeout, max_connections") {
 		t.Errorf("no warning:\n%s", out)
+	}
+	second.Start()
+	second.Must("SET PERSIST net_read_timeout = 40")
+	if out := runPanda(t, second, "cluster", "--at", second.localAddress(adminPort), "join", n.Address(clusterPort), n.Order("token")); !strings.Contains(out, "in a cluster: net_read_timeout") {
+		t.Errorf("no warning for a node that joins:\n%s", out)
 	}
 }
