@@ -27,14 +27,11 @@ func (r adminHost) Find(schema, name string) (*planner.Source, error) {
 	return r.session.Find(schema, name)
 }
 
-// CheckView returns the reasons why a view cannot be read, or nil if it is readable.
-func (r adminHost) CheckView(view *planner.Source) (why []string) {
+func (r adminHost) CheckView(view *planner.Source) (warnings []string, err error) {
 	defer func(warn func(string, *errno.Error)) { r.session.evalSession.Warn = warn }(r.session.evalSession.Warn)
-	r.session.evalSession.Warn = func(_ string, e *errno.Error) { why = append(why, e.Text) }
-	if _, err := r.session.planView(view); err != nil {
-		return append(why, toMySQLError(err).Text)
-	}
-	return nil
+	r.session.evalSession.Warn = func(_ string, e *errno.Error) { warnings = append(warnings, e.Text) }
+	_, err = r.session.planView(view)
+	return warnings, err
 }
 
 func (r adminHost) Rebuild(schema, name string) (warnings []string, err error) {
@@ -180,7 +177,7 @@ func (r adminHost) scan(source *planner.Source, scan *disk.Scan, each func(*disk
 		return err
 	}
 	defer c.Close()
-	for {
+	for !isClosed(r.session.evalSession.Killed) {
 		row, err := c.Next()
 		if err == nil && row != nil {
 			err = each(row)
@@ -189,6 +186,7 @@ func (r adminHost) scan(source *planner.Source, scan *disk.Scan, each func(*disk
 			return err
 		}
 	}
+	return disk.ErrKilled
 }
 
 // execHandler executes HANDLER … OPEN, READ and CLOSE.

@@ -91,7 +91,9 @@ func (s infoSchemaHost) Table(schema, name string) (*planner.Source, error) {
 	}
 	defer s.locks.releaseSince(len(s.locks.owner.TransactionLocks)) // an open transaction must not block DDL on the view's tables
 	seen := planner.Source{Schema: found.Schema, Name: found.Name, View: found.View}
-	if seen.Table, err = s.describeView(found); err != nil {
+	if seen.Table, err = s.describeView(found); err != nil && isClosed(s.evalSession.Killed) {
+		return nil, disk.ErrKilled
+	} else if err != nil {
 		seen.Table = nil // it is still listed, so that a user can drop it
 	}
 	return &seen, nil

@@ -31,6 +31,8 @@ func TestKilledWaitChangesNoRow(t *testing.T) {
 			{"SELECT SLEEP(9)", "ok 1"},
 			{"SELECT GET_LOCK('held', 9)", "ok NULL"},
 			{"SELECT a, SLEEP(9) FROM t", interrupted},
+			{"SELECT a FROM t, (SELECT SLEEP(9) s) d WHERE a = s", interrupted},
+			{"DELETE t FROM t, (SELECT SLEEP(9) s) d WHERE a = s", interrupted},
 			{"DELETE FROM t WHERE SLEEP(9)", interrupted},
 			{"DELETE FROM t WHERE a = SLEEP(9)", interrupted},
 			{"DELETE FROM t WHERE a = (SELECT SLEEP(9))", interrupted},
@@ -48,5 +50,38 @@ func TestKilledWaitChangesNoRow(t *testing.T) {
 			synctest.Wait()
 			expectAnswers(t, killer, "SELECT * FROM t", "ok 1|0; 2|0")
 		}
+	})
+}
+
+// A statement that gives up its wait for a lock must not call a table corrupt, or a view invalid.
+func TestInterruptedWaitIsNoDamage(t *testing.T) {
+	const interrupted, timedOut = "Query execution was interrupted", "Lock wait timeout exceeded; try restarting transaction"
+	failed := func(table, why string) string {
+		return "ok test." + table + "|check|Error|" + why + "; test." + table + "|check|status|Operation failed"
+	}
+	synctest.Test(t, func(t *testing.T) {
+		h := newHouse(t)
+		victim, holder := h.guest("test"), h.guest("test")
+		killQuery := func(statement, want string) {
+			go expectAnswers(t, victim.Session, statement, want)
+			synctest.Wait()
+			victim.Interrupt()
+			synctest.Wait()
+		}
+		expectAnswers(t, holder.Session, "CREATE TABLE t (a INT) ENGINE=MyISAM", "ok", "INSERT INTO t VALUES (1)", "ok",
+			"CREATE TABLE other (a INT)", "ok", "CREATE VIEW v AS SELECT a FROM t", "ok")
+		victim.run("SET lock_wait_timeout = 1", "")
+
+		go holder.run("UPDATE t SET a = SLEEP(99)", interrupted)
+		synctest.Wait()
+		killQuery("CHECK TABLE t, other", failed("t", interrupted)+";"+failed("other", interrupted)[len("ok"):])
+		expectAnswers(t, victim.Session, "CHECK TABLE t", failed("t", timedOut))
+		holder.Interrupt()
+		synctest.Wait()
+
+		holder.run("LOCK TABLE t WRITE", "")
+		killQuery("CHECK TABLE v", failed("v", interrupted))
+		killQuery("CHECKSUM TABLE t", "1317 "+interrupted)
+		killQuery("SELECT column_name FROM information_schema.columns WHERE table_name = 'v'", "1317 "+interrupted)
 	})
 }

@@ -38,6 +38,8 @@ func checkTable(s Session, source *planner.Source) (lines []string) {
 		err = s.Protect(source)
 	}
 	switch {
+	case err != nil && (s.ClientError(err).IsCircumstantial() || disk.IsOutOfDescriptors(err)):
+		return []string{"Error: " + s.ClientError(err).Text, "status: Operation failed"}
 	case err != nil:
 		return []string{"Error: " + err.Error(), "error: Corrupt"}
 	case lines != nil:
@@ -46,6 +48,22 @@ func checkTable(s Session, source *planner.Source) (lines []string) {
 		lines = append(lines, "warning: Found row where the auto_increment column has the value 0")
 	}
 	return append(lines, "status: OK")
+}
+
+// checkView returns the messages of CHECK TABLE for a view.
+func checkView(s Session, view *planner.Source) (lines []string) {
+	warnings, err := s.CheckView(view)
+	if err == nil {
+		return []string{"status: OK"}
+	}
+	failure := s.ClientError(err)
+	for _, text := range append(warnings, failure.Text) {
+		lines = append(lines, "Error: "+text)
+	}
+	if failure.IsCircumstantial() {
+		return append(lines, "status: Operation failed")
+	}
+	return append(lines, "error: Corrupt")
 }
 
 // isZeroAutoIncrement reports whether a column is AUTO_INCREMENT and contains 0, which the server never generates.

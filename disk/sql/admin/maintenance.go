@@ -48,9 +48,6 @@ func MaintainTables(s Session, q *ast.Admin, schema string) (columns []results.C
 		source, rewritten, err := openForMaintenance(s, q.Action, in, t.Name, func(text string) { said("warning", text) })
 		if err != nil {
 			sqlErr := s.ClientError(err)
-			if sqlErr == nil {
-				return nil, nil, err
-			}
 			said("Error", sqlErr.Text)
 			if errno.IsTableFileError(err) && sqlErr.Code != errno.FileNotFound {
 				said("error", "Corrupt")
@@ -132,14 +129,7 @@ func maintainTable(s Session, action ast.AdminAction, source *planner.Source, re
 	case source.View != nil && action != ast.AdminCheck:
 		return []string{"Error: '" + source.Schema + "." + source.Name + "' is not BASE TABLE", "status: Operation failed"}
 	case source.View != nil:
-		lines := s.CheckView(source)
-		if lines == nil {
-			return []string{"status: OK"}
-		}
-		for i := range lines {
-			lines[i] = "Error: " + lines[i]
-		}
-		return append(lines, "error: Corrupt")
+		return checkView(s, source)
 	case engine == disk.Memory, engine == disk.InnoDB && action == ast.AdminRepair, engine == disk.Archive && action == ast.AdminAnalyze, engine == disk.CSV && (action == ast.AdminAnalyze || action == ast.AdminOptimize):
 		return []string{"note: The storage engine for the table doesn't support " + action.String()}
 	case action == ast.AdminOptimize && source.Table.Transactional():
@@ -169,6 +159,8 @@ func ChecksumTables(s Session, q *ast.Admin, schema string) (columns []results.C
 		row := []values.Value{stringValue(in + "." + t.Name), {}}
 		source, err := s.Find(in, t.Name)
 		switch {
+		case err != nil && s.ClientError(err).Code == errno.QueryInterrupted:
+			return nil, nil, err
 		case err != nil:
 			s.Warn("Error", s.ClientError(err))
 		case source.View == nil && !slices.Contains(q.Options, "quick"):

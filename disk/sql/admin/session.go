@@ -25,8 +25,8 @@ type Session interface {
 	Planner(parameters []values.Value) *planner.Planner
 	Frame(p *planner.Planner, parameters []values.Value) *eval.Context
 	Warn(level string, e *errno.Error)
-	// CheckView returns the reasons why a view cannot be read, or nil.
-	CheckView(view *planner.Source) []string
+	// CheckView returns an error if a view cannot be read. The warnings give its causes.
+	CheckView(view *planner.Source) (warnings []string, err error)
 	// SaveStatistics writes the sampled statistics of all tables to disk.
 	SaveStatistics() error
 	// NullsEqual reports whether index statistics treat all NULLs as equal.
@@ -42,6 +42,6 @@ type Session interface {
 	Mend(schema, name string) (warnings []string, err error)
 	// Protect verifies the checksums of a table's files, and adds any missing checksums.
 	Protect(source *planner.Source) error
-	// ClientError maps an error to a MySQL error. It returns nil if there is no equivalent.
+	// ClientError maps an error to a MySQL error.
 	ClientError(err error) *errno.Error
 }

@@ -83,5 +83,5 @@ func (u *Update) movesToOtherPartition(t *planner.Table) bool {
 // failsAtRow reports whether an error is caused by the values of a row, so that a slave fails at the same row.
 func failsAtRow(err error) bool {
 	var e *errno.Error
-	return errors.As(err, &e) && e.Code != errno.QueryInterrupted
+	return errors.As(err, &e) && !e.IsCircumstantial()
 }

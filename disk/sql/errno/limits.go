@@ -13,6 +13,16 @@ func NoMemory(forWhat string) *Error {
 	return newWithMessage(OutOfResources, "Out of memory: the server has no room for %s", []any{forWhat})
 }
 
+// IsCircumstantial reports whether a KILL, another session's lock or a lack of resources has caused an error. Such an
+// error says nothing about the statement or its tables.
+func (e *Error) IsCircumstantial() bool {
+	switch e.Code {
+	case QueryInterrupted, LockWaitTimeout, LockDeadlock, OutOfResources, ErrorOnWrite:
+		return true
+	}
+	return false
+}
+
 // TooComplex is the error of an input that would take far longer than its size suggests.
 func TooComplex(format string, values ...any) *Error {
 	return newWithMessage(TooBigSelect, "Too complex: "+format, values)

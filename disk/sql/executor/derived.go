@@ -38,6 +38,7 @@ func materializeRows(ctx *eval.Context, q *planner.Query, t *disk.Table) *derive
 	default:
 		d.fill(ctx, q)
 	}
+	checkKilled(ctx) // an interrupted SLEEP or GET_LOCK has stored a special value, which must not select or change rows
 	return d
 }
 

@@ -291,7 +291,7 @@ func (w *filler) eachTable(each func(s *planner.Source) error) error {
 				err = each(s)
 			case errors.As(err, &sqlErr) && sqlErr.Code == errno.NoSuchTable: // it was dropped just now
 				err = nil
-			case disk.IsOutOfDescriptors(err): // the table is not broken, and must not be missing from the result
+			case disk.IsOutOfDescriptors(err), errors.Is(err, disk.ErrKilled): // the table is not broken, and must not be missing from the result
 			case w.addBroken == nil:
 				w.server.WarnSkipped(err)
 				err = nil
