@@ -131,6 +131,7 @@ func (s schemaChange) moveTable(from, to *ast.TableName, temporary bool) error {
 	t, schema := s.tempTables[tempKey(from.Schema, from.Name)], s.resolveSchema(to.Schema)
 	delete(s.tempTables, tempKey(from.Schema, from.Name))
 	s.dropTempTable(tempKey(schema, to.Name))
+	s.closeHandlers(schema, to.Name) // they would read the temporary table instead of the one that it hides
 	t.Schema, t.Name, t.Table.Schema, t.Table.Name = schema, to.Name, schema, to.Name
 	s.addTempTable(t)
 	return nil

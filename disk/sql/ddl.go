@@ -671,6 +671,7 @@ func (s schemaChange) dropTables(q *ast.DropTable) error {
 	for _, t := range q.Tables {
 		schema := s.resolveSchema(t.Schema)
 		if key := tempKey(schema, t.Name); s.tempTables[key] != nil {
+			s.closeHandlers(schema, t.Name)
 			s.dropTempTable(key)
 			continue
 		}

@@ -26,14 +26,19 @@ const unpositioned = -2 // Handler.index when the handler has no position
 
 // OpenHandler implements HANDLER … OPEN.
 func OpenHandler(s Session, schema, name string) (*Handler, error) {
-	source, err := s.Find(schema, name)
+	source, err := findBaseTable(s, schema, name)
 	if err != nil {
 		return nil, err
 	}
-	if source.View != nil {
+	return &Handler{source: source, index: unpositioned}, nil
+}
+
+func findBaseTable(s Session, schema, name string) (*planner.Source, error) {
+	source, err := s.Find(schema, name)
+	if err == nil && source.View != nil {
 		return nil, errno.New(errno.WrongObject, source.Schema, source.Name, "BASE TABLE")
 	}
-	return &Handler{source: source, index: unpositioned}, nil
+	return source, err
 }
 
 // ResetPosition discards the handler's position, as FLUSH TABLES does. The next READ NEXT returns the first row.
@@ -56,7 +61,7 @@ type handlerRead struct {
 
 // Read implements HANDLER … READ. It sends the columns and the rows.
 func (h *Handler) Read(s Session, q *ast.Handler, parameters []values.Value, out results.Output) error {
-	source, err := s.Find(h.source.Schema, h.source.Name)
+	source, err := findBaseTable(s, h.source.Schema, h.source.Name)
 	if err != nil {
 		return err
 	}
