@@ -24,7 +24,8 @@ func Folder(path string) (dio.FS, error) {
 	return &caseFoldingFS{FS: folder}, err
 }
 
-// Open opens the named file, or else the only file whose name differs from it in case.
+// Open opens the named file, or else the only file whose name differs from it in case. It never opens the file of one
+// table for another, as in a database with the tables t and T.
 func (c *caseFoldingFS) Open(name string, mode dio.Mode) (dio.File, error) {
 	f, err := c.FS.Open(name, mode)
 	if !errors.Is(err, fs.ErrNotExist) {
@@ -35,10 +36,21 @@ func (c *caseFoldingFS) Open(name string, mode dio.Mode) (dio.File, error) {
 	if failed != nil {
 		return nil, failed
 	}
-	if other := names[strings.ToLower(base)]; other != "" && other != base {
-		return c.FS.Open(folder+other, mode)
+	other := names[strings.ToLower(base)]
+	if other == "" || other == base {
+		return f, err
 	}
-	return f, err
+	table := tableOfFile(base)
+	if definition, exists := names[strings.ToLower(table)+".frm"]; exists && definition == "" && tableOfFile(other) != table {
+		return f, err
+	}
+	return c.FS.Open(folder+other, mode)
+}
+
+// tableOfFile returns the part of a file's name that names its table.
+func tableOfFile(name string) string {
+	part, _, _ := strings.Cut(name, ".")
+	return tableOfPart(part)
 }
 
 // namesOf lists a directory once and caches it, because there may be thousands of tables and most have no trigger

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/pandabeardb/panda/disk/dio"
 	"github.com/pandabeardb/panda/disk/disktest"
 )
 
@@ -50,5 +51,16 @@ func TestStrayTableFile(t *testing.T) {
 	defer d.Close()
 	if names, err := d.Tables("shop"); len(names) != 1 || names[0].Table != "u" {
 		t.Errorf("got %v (%v)", names, err)
+	}
+}
+
+// TestTablesThatDifferInCase checks that a table does not get the files of another.
+func TestTablesThatDifferInCase(t *testing.T) {
+	files := disktest.Folder{"d/t.frm": nil, "d/T.frm": nil, "d/T.TRG": nil, "d/T.ibd": nil, "d/T#P#p.ibd": nil, "d/u.frm": nil, "d/U.IBD": nil}
+	folder := &caseFoldingFS{FS: files.FS()}
+	for name, want := range map[string]bool{"d/t.TRG": false, "d/t.ibd": false, "d/t#P#p.ibd": false, "d/T.ibd": true, "d/T#P#P.ibd": true, "d/u.ibd": true} {
+		if _, err := folder.Open(name, dio.ReadOnly); (err == nil) != want {
+			t.Errorf("%s: %v", name, err)
+		}
 	}
 }
