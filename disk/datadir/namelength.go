@@ -31,6 +31,10 @@ func checkNameLength(table string, partitionFiles []string) error {
 	return nil
 }
 
+// IsReservedSchemaName reports whether a database's directory would have the name of one of InnoDB's files. The data
+// directory could then not be opened again.
+func IsReservedSchemaName(name string) bool { return serverFiles.MatchString(collation.FileName(name)) }
+
 // CheckNewName returns ErrNameTooLong if the files of an existing table could not take the given table name.
 func (d *Dir) CheckNewName(t *disk.Table, name string) error {
 	if len(collation.FileName(name))+len(tempSuffix) > baseNameMax {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/collation"
+	"github.com/pandabeardb/panda/disk/frm"
 )
 
 // The secondary indexes of SYS_FOREIGN.
@@ -138,11 +139,11 @@ func (c *catalog) removeConstraints(path string, to bool) (taken []*constraint, 
 
 // addForeignKeys stores a table's foreign keys, and generates names for unnamed ones.
 func (c *catalog) addForeignKeys(path string, keys []disk.ForeignKey) error {
-	schema, table, _ := strings.Cut(path, "/")
-	last := 0
+	schema, file, _ := strings.Cut(path, "/")
+	table, last := collation.TableName(file), 0
 	for i := range keys {
 		n := 0
-		if rest, ok := strings.CutPrefix(keys[i].Name, table+generatedKeyInfix); ok {
+		if rest, ok := frm.ForeignKeyNumber(keys[i].Name, table); ok {
 			fmt.Sscan(rest, &n)
 		}
 		last = max(last, n)
@@ -151,7 +152,7 @@ func (c *catalog) addForeignKeys(path string, keys []disk.ForeignKey) error {
 		f := &keys[i]
 		if f.Name == "" {
 			last++
-			f.Name = fmt.Sprint(table, generatedKeyInfix, last)
+			f.Name = fmt.Sprint(table, frm.ForeignKeyInfix, last)
 		}
 		k := &constraint{id: []byte(schema + "/" + f.Name), child: []byte(path), parent: []byte(pathOf(f.Schema, f.Table)), kind: encodeUint(EncodeActions(f), 4)}
 		for j := range f.Columns {
@@ -184,9 +185,6 @@ func (c *catalog) renameKeyColumns(path string, side int, renames disk.Renames) 
 	return err
 }
 
-// generatedKeyInfix separates the table name from the number in a generated foreign key name.
-const generatedKeyInfix = "_ibfk_"
-
 // renameForeignKeys makes all foreign keys refer to a table by its new path.
 func (c *catalog) renameForeignKeys(from, to string) error {
 	taken, err := c.removeConstraints(from, false)
@@ -195,11 +193,12 @@ func (c *catalog) renameForeignKeys(from, to string) error {
 	}
 	schema, table, _ := strings.Cut(to, "/")
 	_, old, _ := strings.Cut(from, "/")
+	renamed := map[string]bool{} // by number, which a table may have in both spellings
 	for _, k := range taken {
 		k.child = []byte(to)
 		_, name, _ := bytes.Cut(k.id, []byte("/"))
-		if rest, ok := bytes.CutPrefix(name, []byte(old+generatedKeyInfix)); ok {
-			name = append([]byte(table+generatedKeyInfix), rest...)
+		if rest, ok := frm.ForeignKeyNumber(string(name), collation.TableName(old)); ok && !renamed[rest] {
+			name, renamed[rest] = []byte(collation.TableName(table)+frm.ForeignKeyInfix+rest), true
 		}
 		k.id = append([]byte(schema+"/"), name...)
 		if string(k.parent) == from {

@@ -103,7 +103,7 @@ func (s schemaChange) createSchema(q *ast.CreateSchema, out Output) error {
 	if err != nil {
 		return err
 	}
-	if !parser.IsValidName(q.Name) {
+	if !parser.IsValidName(q.Name) || datadir.IsReservedSchemaName(q.Name) {
 		return errno.New(errno.WrongDbName, q.Name)
 	}
 	if err := s.checkOwnDatabase(q.Name); err != nil {

@@ -167,11 +167,12 @@ func (d *Builder) dropKeys(c *ast.AlterSpec) error {
 		}
 		d.Table.Indexes = slices.Delete(d.Table.Indexes, at, at+1)
 	case ast.DropForeignKey:
+		name := d.storedForeignKeyName(c.Name)
 		if d.context.Personality.TracksForeignKeys() && d.Table.Kind() == disk.InnoDB {
-			return d.dropTrackedForeignKey(c.Name)
+			return d.dropTrackedForeignKey(name)
 		}
 		before := len(d.Details.ForeignKeys)
-		d.Details.ForeignKeys = slices.DeleteFunc(slices.Clone(d.Details.ForeignKeys), func(f disk.ForeignKey) bool { return f.Name == c.Name })
+		d.Details.ForeignKeys = slices.DeleteFunc(slices.Clone(d.Details.ForeignKeys), func(f disk.ForeignKey) bool { return f.Name == name })
 		d.droppedUnknownForeignKey = d.droppedUnknownForeignKey || len(d.Details.ForeignKeys) == before
 	}
 	return nil

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/frm"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 )
 
@@ -16,9 +17,9 @@ func findForeignKey(keys []disk.ForeignKey, name string) int {
 
 // foreignKeyName returns the name of a foreign key, or the one that the engine will generate for it.
 func (d *Builder) foreignKeyName(at int) string {
-	prefix, last, unnamed := d.Table.Name+"_ibfk_", 0, 0
+	prefix, last, unnamed := d.Table.Name+frm.ForeignKeyInfix, 0, 0
 	for i, f := range d.Details.ForeignKeys {
-		if number, ok := strings.CutPrefix(f.Name, prefix); ok {
+		if number, ok := frm.ForeignKeyNumber(f.Name, d.Table.Name); ok {
 			n, _ := strconv.Atoi(number)
 			last = max(last, n)
 		} else if f.Name == "" && i <= at {
@@ -26,6 +27,21 @@ func (d *Builder) foreignKeyName(at int) string {
 		}
 	}
 	return cmp.Or(d.Details.ForeignKeys[at].Name, prefix+strconv.Itoa(last+unnamed))
+}
+
+// storedForeignKeyName returns the name under which the table has a foreign key. A statement from a binary log may
+// use the other spelling of a generated name; see frm.ForeignKeyNumber.
+func (d *Builder) storedForeignKeyName(name string) string {
+	number, isGenerated := frm.ForeignKeyNumber(name, d.Table.Name)
+	if !isGenerated || findForeignKey(d.Details.ForeignKeys, name) >= 0 {
+		return name
+	}
+	for _, f := range d.Details.ForeignKeys {
+		if stored, ok := frm.ForeignKeyNumber(f.Name, d.Table.Name); ok && stored == number {
+			return f.Name
+		}
+	}
+	return name
 }
 
 // dropTrackedForeignKey implements DROP FOREIGN KEY of MySQL 8.4.

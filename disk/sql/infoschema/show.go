@@ -142,6 +142,8 @@ func (s ShowQuery) NeedsTable() bool { return strings.Contains(s.query, "?name")
 func (s ShowQuery) Build(q *ast.Show, schema string, p personality.Personality, foldNames bool) (*ast.Query, error) {
 	if p.HasDictionaryCatalog() {
 		s.query = dictionaryShows.Replace(s.query)
+	} else if q.What == ast.ShowEvents && !foldNames { // the column's collation ignores case
+		s.query += " AND BINARY EVENT_SCHEMA = ?schema"
 	}
 	title := "Tables_in_" + schema
 	if q.What == ast.ShowDatabases {
