@@ -10,7 +10,7 @@ import (
 const ForeignKeyInfix = "_ibfk_"
 
 // ForeignKeyNumber returns what follows the infix if a foreign key has a name that was generated for the table. MySQL
-// 5.5.9 and earlier releases of panda generate it from the table's file name.
+// 5.5 generates it from the table's file name.
 func ForeignKeyNumber(key, table string) (number string, ok bool) {
 	if number, ok = strings.CutPrefix(key, table+ForeignKeyInfix); ok {
 		return number, true

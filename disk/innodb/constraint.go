@@ -152,7 +152,7 @@ func (c *catalog) addForeignKeys(path string, keys []disk.ForeignKey) error {
 		f := &keys[i]
 		if f.Name == "" {
 			last++
-			f.Name = fmt.Sprint(table, frm.ForeignKeyInfix, last)
+			f.Name = fmt.Sprint(c.generatedKeyPrefix(file), last)
 		}
 		k := &constraint{id: []byte(schema + "/" + f.Name), child: []byte(path), parent: []byte(pathOf(f.Schema, f.Table)), kind: encodeUint(EncodeActions(f), 4)}
 		for j := range f.Columns {
@@ -185,6 +185,14 @@ func (c *catalog) renameKeyColumns(path string, side int, renames disk.Renames) 
 	return err
 }
 
+// generatedKeyPrefix returns what precedes the number in the generated foreign key names of the table with a file name.
+func (c *catalog) generatedKeyPrefix(file string) string {
+	if c.m.store.engine.personality.NamesKeysAfterFiles() {
+		return file + frm.ForeignKeyInfix
+	}
+	return collation.TableName(file) + frm.ForeignKeyInfix
+}
+
 // renameForeignKeys makes all foreign keys refer to a table by its new path.
 func (c *catalog) renameForeignKeys(from, to string) error {
 	taken, err := c.removeConstraints(from, false)
@@ -198,7 +206,7 @@ func (c *catalog) renameForeignKeys(from, to string) error {
 		k.child = []byte(to)
 		_, name, _ := bytes.Cut(k.id, []byte("/"))
 		if rest, ok := frm.ForeignKeyNumber(string(name), collation.TableName(old)); ok && !renamed[rest] {
-			name, renamed[rest] = []byte(collation.TableName(table)+frm.ForeignKeyInfix+rest), true
+			name, renamed[rest] = []byte(c.generatedKeyPrefix(table)+rest), true
 		}
 		k.id = append([]byte(schema+"/"), name...)
 		if string(k.parent) == from {

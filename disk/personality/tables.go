@@ -16,6 +16,9 @@ func (p Personality) ShowsDictionaryDefinitions() bool { return p == MySQL84 }
 // ValidatesDefinitionsStrictly reports whether DDL refuses what MySQL 5.5 adjusts, such as a key that is too long.
 func (p Personality) ValidatesDefinitionsStrictly() bool { return p == MySQL84 }
 
+// NamesKeysAfterFiles reports whether a generated foreign key name begins with the table's encoded file name.
+func (p Personality) NamesKeysAfterFiles() bool { return p != MySQL84 }
+
 // TracksForeignKeys reports whether foreign keys follow renamed columns, and have an error code for each fault.
 func (p Personality) TracksForeignKeys() bool { return p == MySQL84 }
 

@@ -3,7 +3,7 @@ package sql_test
 import "testing"
 
 func TestGeneratedForeignKeyNamesAreNotEncoded(t *testing.T) {
-	a := newHouse(t).guest("test")
+	a := newHouse84(t).guest("test")
 	const names = "SELECT GROUP_CONCAT(CONSTRAINT_NAME ORDER BY CONSTRAINT_NAME) FROM information_schema.REFERENTIAL_CONSTRAINTS"
 	a.run("CREATE TABLE p (n INT PRIMARY KEY) ENGINE=InnoDB", "")
 	a.run("CREATE TABLE `a-b` (n INT, FOREIGN KEY (n) REFERENCES p (n)) ENGINE=InnoDB", "")
@@ -18,6 +18,17 @@ func TestGeneratedForeignKeyNamesAreNotEncoded(t *testing.T) {
 	a.run("ALTER TABLE `c d` DROP FOREIGN KEY `c d_ibfk_4`", "")
 	a.run("RENAME TABLE `c d` TO e", "") // two keys have the number 3
 	a.run(names, "\nc@0020d_ibfk_3,e_ibfk_2,e_ibfk_3\n")
+}
+
+// Slaves of MySQL 5.5 and replicas of 1.0.0-rc1 repeat the statements, and must arrive at the same names.
+func TestGeneratedForeignKeyNamesOf55(t *testing.T) {
+	a := newHouse(t).guest("test")
+	const names = "SELECT CONSTRAINT_NAME FROM information_schema.REFERENTIAL_CONSTRAINTS"
+	a.run("CREATE TABLE p (n INT PRIMARY KEY) ENGINE=InnoDB", "")
+	a.run("CREATE TABLE `a-b` (n INT, FOREIGN KEY (n) REFERENCES p (n)) ENGINE=InnoDB", "")
+	a.run(names, "\na@002db_ibfk_1\n")
+	a.run("RENAME TABLE `a-b` TO `c d`", "")
+	a.run(names, "\nc@0020d_ibfk_1\n")
 }
 
 func TestDatabaseNamedLikeInnoDBFile(t *testing.T) {
