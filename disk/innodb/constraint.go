@@ -140,10 +140,10 @@ func (c *catalog) removeConstraints(path string, to bool) (taken []*constraint, 
 // addForeignKeys stores a table's foreign keys, and generates names for unnamed ones.
 func (c *catalog) addForeignKeys(path string, keys []disk.ForeignKey) error {
 	schema, file, _ := strings.Cut(path, "/")
-	table, last := collation.TableName(file), 0
+	last := 0
 	for i := range keys {
 		n := 0
-		if rest, ok := frm.ForeignKeyNumber(keys[i].Name, table); ok {
+		if rest, ok := c.generatedKeyNumber(keys[i].Name, file); ok {
 			fmt.Sscan(rest, &n)
 		}
 		last = max(last, n)
@@ -193,6 +193,15 @@ func (c *catalog) generatedKeyPrefix(file string) string {
 	return collation.TableName(file) + frm.ForeignKeyInfix
 }
 
+// generatedKeyNumber returns what follows the infix if a foreign key's name counts as generated for the table with a
+// file name.
+func (c *catalog) generatedKeyNumber(key, file string) (number string, ok bool) {
+	if c.m.store.engine.personality.NamesKeysAfterFiles() {
+		return strings.CutPrefix(key, c.generatedKeyPrefix(file))
+	}
+	return frm.ForeignKeyNumber(key, collation.TableName(file))
+}
+
 // renameForeignKeys makes all foreign keys refer to a table by its new path.
 func (c *catalog) renameForeignKeys(from, to string) error {
 	taken, err := c.removeConstraints(from, false)
@@ -205,7 +214,7 @@ func (c *catalog) renameForeignKeys(from, to string) error {
 	for _, k := range taken {
 		k.child = []byte(to)
 		_, name, _ := bytes.Cut(k.id, []byte("/"))
-		if rest, ok := frm.ForeignKeyNumber(string(name), collation.TableName(old)); ok && !renamed[rest] {
+		if rest, ok := c.generatedKeyNumber(string(name), old); ok && !renamed[rest] {
 			name, renamed[rest] = []byte(c.generatedKeyPrefix(table)+rest), true
 		}
 		k.id = append([]byte(schema+"/"), name...)

@@ -31,6 +31,19 @@ func TestGeneratedForeignKeyNamesOf55(t *testing.T) {
 	a.run(names, "\nc@0020d_ibfk_1\n")
 }
 
+func TestUnencodedForeignKeyNameIsNotGeneratedUnder55(t *testing.T) {
+	a := newHouse(t).guest("test")
+	const names = "SELECT GROUP_CONCAT(CONSTRAINT_NAME ORDER BY CONSTRAINT_NAME) FROM information_schema.REFERENTIAL_CONSTRAINTS"
+	a.run("CREATE TABLE p (n INT PRIMARY KEY) ENGINE=InnoDB", "")
+	a.run("CREATE TABLE `a-b` (n INT, CONSTRAINT `a-b_ibfk_1` FOREIGN KEY (n) REFERENCES p (n)) ENGINE=InnoDB", "")
+	a.run("ALTER TABLE `a-b` DROP FOREIGN KEY `a@002db_ibfk_1`", "Error on rename")
+	a.run("ALTER TABLE `a-b` ADD FOREIGN KEY (n) REFERENCES p (n)", "")
+	a.run(names, "\na-b_ibfk_1,a@002db_ibfk_1\n")
+	a.run("RENAME TABLE `a-b` TO `c d`", "")
+	a.run(names, "\na-b_ibfk_1,c@0020d_ibfk_1\n")
+	a.run("ALTER TABLE `c d` DROP FOREIGN KEY `c d_ibfk_1`", "Error on rename")
+}
+
 func TestDatabaseNamedLikeInnoDBFile(t *testing.T) {
 	a := newHouse(t).guest("test")
 	for _, name := range []string{"ibdata2", "IBDATA1", "ib_logfile2"} {

@@ -29,11 +29,11 @@ func (d *Builder) foreignKeyName(at int) string {
 	return cmp.Or(d.Details.ForeignKeys[at].Name, prefix+strconv.Itoa(last+unnamed))
 }
 
-// storedForeignKeyName returns the name under which the table has a foreign key. A statement from a binary log may
-// use the other spelling of a generated name; see frm.ForeignKeyNumber.
+// storedForeignKeyName returns the name under which the table has a foreign key. Under MySQL 8.4, a statement
+// from a binary log may use the other spelling of a generated name; see frm.ForeignKeyNumber.
 func (d *Builder) storedForeignKeyName(name string) string {
 	number, isGenerated := frm.ForeignKeyNumber(name, d.Table.Name)
-	if !isGenerated || findForeignKey(d.Details.ForeignKeys, name) >= 0 {
+	if !isGenerated || d.context.Personality.NamesKeysAfterFiles() || findForeignKey(d.Details.ForeignKeys, name) >= 0 {
 		return name
 	}
 	for _, f := range d.Details.ForeignKeys {
