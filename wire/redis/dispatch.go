@@ -52,7 +52,7 @@ func (s *session) do(args [][]byte) {
 	if w.server.tracking.Any() {
 		w.limitTracking()
 	}
-	if w.server.pause.untilMS.Load() != 0 && w.server.holds(row, args, s.tx, w.SeenMS) {
+	if w.server.pause.untilMS.Load() != 0 && w.server.holds(row, args, s.tx, w.SeenMS) && !s.isAcknowledgement(row) {
 		s.postpone(args)
 		return
 	}
@@ -99,7 +99,24 @@ func (s *session) refuseHTTP() {
 
 // The method `refuse` answers a rejected request with an error.
 func (s *session) refuse(row *command.Spec, text string) {
-	s.worker.call.Error(s.refused(row, text))
+	s.writeRefusal(&s.worker.call, s.refused(row, text))
+}
+
+// writeRefusal writes the error for a rejected request. A replica would take the error for a part of its dump or
+// stream, so it is disconnected instead.
+func (s *session) writeRefusal(c *command.Call, text string) {
+	if !s.syncing.Follows() {
+		c.Error(text)
+		return
+	}
+	s.closing = true
+	s.worker.server.env.Logger.Warn("Replica closed: its request was refused", "id", s.id, "addr", s.address(), "error", text)
+}
+
+// isAcknowledgement reports whether a request is a replica's REPLCONF. A pause must not
+// postpone it, because a session that waits sends no pings.
+func (s *session) isAcknowledgement(row *command.Spec) bool {
+	return row.Name == "replconf" && s.syncing.Follows()
 }
 
 // The method `refused` counts a rejected request and returns the error for the client. If the request was meant for a

@@ -63,6 +63,73 @@ func TestSilentReplicaIsClosed(t *testing.T) {
 	}
 }
 
+// attachReplica makes the client a replica that has read and acknowledged its dump. The function `send` returns what
+// the server writes in answer to a request.
+func attachReplica(r *rig, c *rigClient) (s *session, send func(line string) (string, wire.Next)) {
+	s = c.session.(*session)
+	send = func(line string) (string, wire.Next) {
+		out := wire.Out{NowMS: r.nowMS}
+		_, next := s.Feed([]byte(line+"\r\n"), &out)
+		return string(out.Buf), next
+	}
+	send("psync ? -1")
+	s.Resume(&wire.Out{NowMS: r.nowMS})
+	send("replconf ack 0")
+	return s, send
+}
+
+func TestReplicaAcknowledgesDuringScript(t *testing.T) {
+	r := newRigWith(t, 16<<20, true)
+	runs := r.dial()
+	r.server.env.Breathe = func(int, int) {}
+	runs.call("config", "set", "busy-reply-threshold", "0", "repl-timeout", "5")
+	loop, c := runs.session.(*session).worker, r.dial()
+	for c.session.(*session).worker != loop {
+		c = r.dial()
+	}
+	s, send := attachReplica(r, c)
+	defer s.Close(wire.ByPeer)
+	r.server.env.Breathe = func(int, int) {
+		r.nowMS += 10_000
+		if got, next := send("replconf ack 0"); got != "" || next == wire.Close {
+			t.Errorf("the replica got %q, %v", got, next)
+		}
+		loop.running.Load().state.Or(runKilled)
+	}
+	runs.call("eval", "while true do end", "0")
+	r.server.Tick(loop.Index, r.nowMS)
+	if r.server.Tick(loop.Index, r.nowMS); s.Killed() {
+		t.Error("the replica was closed")
+	}
+}
+
+// A loop reads nothing during a script below busy-reply-threshold, and never reads TLS connections during a script.
+func TestReplicaOutlastsBlockedLoop(t *testing.T) {
+	r := newRigWith(t, 16<<20, true)
+	s, _ := attachReplica(r, r.dial())
+	defer s.Close(wire.ByPeer)
+	r.server.Tick(s.worker.Index, r.nowMS)
+	r.nowMS += 100_000
+	if r.server.Tick(s.worker.Index, r.nowMS); s.Killed() {
+		t.Error("the replica was closed before the loop could read its acknowledgements")
+	}
+}
+
+func TestReplicaGetsNoErrorReplies(t *testing.T) {
+	for change, isClosed := range map[string]bool{
+		"client pause 100000 all": false, "config set maxmemory 1": false, "config set requirepass secret": false,
+		"acl setuser default -replconf": true,
+	} {
+		r := newRigWith(t, 16<<20, true)
+		s, send := attachReplica(r, r.dial())
+		r.dial().call(strings.Fields(change)...)
+		if got, next := send("replconf ack 0"); got != "" || s.waits() || (next == wire.Close) != isClosed {
+			t.Errorf("after %s: got %q, %v; postponed: %v", change, got, next, s.waits())
+		}
+		s.Close(wire.ByPeer)
+	}
+}
+
 // After the flush, the keys are written again, and their old memory is swept and reused.
 func TestFlushDuringDump(t *testing.T) {
 	for _, flush := range []string{"flushall", "flushall async", "flushdb", "swapdb 0 1"} {

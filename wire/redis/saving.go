@@ -104,8 +104,14 @@ func (s *session) watchForStall() {
 // preserve old values for an open dump, and queue their changes for a replica.
 func (w *worker) closeStalledReplicas() {
 	w.syncingClients = slices.DeleteFunc(w.syncingClients, func(s *session) bool { return !s.syncing.Follows() })
+	sinceMS := w.SeenMS - w.stallCheckMS
+	w.stallCheckMS = w.SeenMS
 	for _, s := range slices.Clone(w.syncingClients) {
-		if s.syncing.IsStalled(w.SeenMS, 1000*s.Number("repl-timeout")) && !s.waits() && !s.killed.Load() {
+		timeoutMS := 1000 * s.Number("repl-timeout")
+		if sinceMS > timeoutMS { // the loop itself was blocked, as by a script, and has yet to read its sockets
+			return
+		}
+		if s.syncing.IsStalled(w.SeenMS, timeoutMS) && !s.waits() && !s.killed.Load() {
 			w.server.env.Logger.Warn("Client closed: it stopped reading its dump or acknowledging changes for longer than repl-timeout", "id", s.id, "addr", s.address())
 			s.kill(nil)
 		}

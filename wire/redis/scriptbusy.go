@@ -63,10 +63,13 @@ func (s *session) answerBusy(c *command.Call, args [][]byte) {
 	case !whileBusy(row):
 		text = busy.busyText()
 	case !s.user.Free() && row.Flags&command.NoAuth == 0:
+		keys := s.worker.keys
+		s.worker.keys = nil // the interrupted command still needs them
 		text = s.forbidden(row, args, "toplevel")
+		s.worker.keys = keys
 	}
 	if text != "" {
-		c.Error(s.refused(row, text))
+		s.writeRefusal(c, s.refused(row, text))
 		return
 	}
 	if row.Name == "shutdown" && srv.mayControlNode() == nil {
@@ -93,7 +96,7 @@ func (s *session) refuseAsBusy(row *command.Spec, args [][]byte, script *scriptR
 // their own client.
 func whileBusy(r *command.Spec) bool {
 	switch r.Name {
-	case "script|kill", "function|kill", "function|stats", "shutdown", "auth", "hello", "quit", "multi", "discard", "unwatch":
+	case "script|kill", "function|kill", "function|stats", "shutdown", "auth", "hello", "quit", "multi", "discard", "unwatch", "replconf":
 		return true
 	}
 	return false

@@ -68,6 +68,7 @@ type worker struct {
 	spareTransactions []*transaction // see newTransaction
 
 	syncingClients []*session // the loop's replicas, and its other clients that have requested a dump
+	stallCheckMS   int64      // when closeStalledReplicas last ran
 
 	forwardedUsers map[string]*acl.User // indexed by their rules; see doAsUser
 
