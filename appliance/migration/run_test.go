@@ -11,6 +11,7 @@ import (
 	"reflect"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/pandabeardb/panda/internal/ports"
@@ -277,6 +278,43 @@ func TestEverySourceHasReadTimeout(t *testing.T) {
 		if have := newSource(&Config{Source: Endpoint{Quiet: given}}, nil).endpoint.Quiet; have != want {
 			t.Errorf("%v became %v", given, have)
 		}
+	}
+}
+
+// A replica that has lost its master sends no pings, and refuses PSYNC until the master is back.
+func TestSourceWithoutMasterIsAwaited(t *testing.T) {
+	for refusal, isAwaited := range map[string]bool{"NOMASTERLINK no link": true, "MASTERDOWN no link": true, "NOPERM not allowed": false} {
+		l, err := net.Listen("tcp", "127.0.0.1:0")
+		if err != nil {
+			t.Fatal(err)
+		}
+		go func() { // ends with the listener
+			for tries := 0; ; tries++ {
+				c, err := l.Accept()
+				if err != nil {
+					return
+				}
+				reply := "-" + refusal
+				if tries > int(retryFor/retryEvery)+5 {
+					reply = "+CONTINUE"
+				}
+				io.WriteString(c, "+OK\r\n+OK\r\n+OK\r\n"+reply+"\r\n")
+				io.Copy(io.Discard, c)
+				c.Close()
+			}
+		}()
+		synctest.Test(t, func(t *testing.T) {
+			s := &source{endpoint: Endpoint{Network: "tcp", Address: l.Addr().String()}, commands: &spool{}, progress: &Progress{}}
+			s.progress.SourceID.Store(new("id"))
+			resumed, err := s.again(context.Background())
+			if err == nil {
+				resumed.Close()
+			}
+			if (err == nil) != isAwaited {
+				t.Errorf("%s: %v", refusal, err)
+			}
+		})
+		l.Close()
 	}
 }
 

@@ -146,6 +146,9 @@ func (s *source) again(ctx context.Context) (l *link, err error) {
 				return nil, ErrLost
 			}
 			l.Close()
+			if lacksMaster(err) {
+				deadline = time.Now().Add(retryFor)
+			}
 		}
 		if time.Now().After(deadline) {
 			return nil, fmt.Errorf("the source has been unreachable for %v: %w", retryFor, err)
@@ -156,6 +159,12 @@ func (s *source) again(ctx context.Context) (l *link, err error) {
 		case <-time.After(retryEvery):
 		}
 	}
+}
+
+// lacksMaster reports whether the source has refused PSYNC because it is a replica that has lost its master. It sends
+// no pings meanwhile, but can resume when its master is back.
+func lacksMaster(err error) bool {
+	return errors.Is(err, errRefused) && (strings.Contains(err.Error(), ": NOMASTERLINK ") || strings.Contains(err.Error(), ": MASTERDOWN "))
 }
 
 // receiveDump spools the dump, which has either an announced length or an end marker.
