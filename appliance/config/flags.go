@@ -89,7 +89,7 @@ var flags = []option{
 		help: "-t, --threads=<num>       event loops that serve connections (default: one per core)",
 		note: "event loops; default one per core"},
 	{short: 'L', long: "enable-largepages", state: Accepted,
-		note: "huge pages are requested without it"},
+		note: "panda asks the kernel for huge pages by default, so this flag changes nothing"},
 	{short: 'R', long: "max-reqs-per-event", arg: required, state: Effective, set: setRequests,
 		help: "-R, --max-reqs-per-event=<num>  requests that one connection may run before others get a turn",
 		note: "requests that one connection may run before others get a turn"},
