@@ -364,9 +364,12 @@ func TestShardIsCreatedWhileANodeIsDown(t *testing.T) {
 	eachTenant(t, []*Node{first}, 8, 1, createTenant)
 	dead.Start()
 	c.AwaitSettled()
+	// The leader reports the third voter before the followers know that the change is committed. Until then, they need the
+	// votes of both earlier voters. A commit tells them.
+	persist(t, first, "REPLACE tenant_0.t VALUES (2)")
 	first.Kill()
-	persist(t, dead, "REPLACE tenant_0.t VALUES (2)")
-	expect(t, dead, "SELECT SUM(id) FROM tenant_0.t", "3")
+	persist(t, dead, "REPLACE tenant_0.t VALUES (3)")
+	expect(t, dead, "SELECT SUM(id) FROM tenant_0.t", "6")
 }
 
 // TestMakeCluster follows the instructions that `make cluster` prints.
