@@ -19,6 +19,7 @@ import (
 var lacking = map[string]string{
 	"InnoDB table: CascadeCounter":       "a partitioned table has no foreign keys",
 	"MyISAM table: Appender":             "no statement can hide its new rows in several files at once, so inserts wait for readers",
+	"MyISAM table: ChangeCounter":        "it would only save rereading a partitioned grant table",
 	"MyISAM table: Discardable":          "it would only save syncs before a DROP",
 	"InnoDB table: RowPrefetcher":        "it would only speed up a replica with cold pages",
 	"InnoDB table: BatchTable":           "it would only speed up a replica, which applies these rows one at a time",

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/pandabeardb/panda/internal/testenv"
 )
 
 // These tests run commands that Redis allows with full memory, in a store that has no reserve, as with a memory file.
@@ -54,6 +56,7 @@ func TestGroupReadsWithoutMemory(t *testing.T) {
 
 // Each new key takes the chunk of a deleted one, until the index of the new keys' shard cannot grow.
 func TestMoveIntoFullIndexKeepsTheElement(t *testing.T) {
+	testenv.LongOnly(t)
 	const elements = 30_000
 	for _, kind := range []struct{ add, count, move string }{
 		{"sadd", "scard", "'smove', 'source', '{t}' .. i, i"},
