@@ -34,7 +34,7 @@ func (im *importer) switchOver(ctx context.Context, s *state) error {
 		return err
 	}
 	if im.config.Pause > 0 {
-		at, err = im.settleLocked(ctx, s, source)
+		at, err = im.settleLocked(ctx, s, source, 2*max(im.config.Pause, lockedComparisonMax))
 	} else {
 		err = im.settleIdle(ctx, s, source, at)
 	}
@@ -53,11 +53,21 @@ func (im *importer) switchOver(ctx context.Context, s *state) error {
 	return nil
 }
 
-// settleLocked blocks the source's writers, and returns when the target has the source's data.
-func (im *importer) settleLocked(ctx context.Context, s *state, source *server) (at Position, err error) {
+// settleLocked blocks the source's writers, and returns when the target has the source's data. After the limit, it closes
+// both connections, which releases the writers even if the target does not answer.
+func (im *importer) settleLocked(ctx context.Context, s *state, source *server, limit time.Duration) (at Position, err error) {
 	if err := source.lockGlobally(); err != nil {
 		return at, err
 	}
+	watchdog := time.AfterFunc(limit, func() {
+		source.socket.Close()
+		im.target.socket.Close()
+	})
+	defer func() {
+		if !watchdog.Stop() {
+			err = fmt.Errorf("%s: the source's writers were blocked for %s, and the target has not caught up; see SHOW PROCESSLIST on the target", noSwitchOver, limit)
+		}
+	}()
 	if at, err = im.catchUp(ctx, source); err != nil {
 		return at, err
 	}

@@ -146,3 +146,29 @@ func TestFailoverWhileTheTargetLags(t *testing.T) {
 	}
 	p.wantOnTarget("SELECT n FROM shop.t", "[[1] [2] [3]]")
 }
+
+func TestStalledTargetReleasesTheWriters(t *testing.T) {
+	testenv.LongOnly(t)
+	p := rowPair(t)
+	p.source.Must("CREATE DATABASE shop; CREATE TABLE shop.t (n INT)")
+	switchOver := p.start(p.config, Following)
+	p.target.Must("LOCK TABLES shop.t READ")
+	p.source.Must("INSERT shop.t VALUES (1)")
+	source, err := connect(t.Context(), "source", &p.config.Source)
+	target, failed := connect(t.Context(), "target", &p.config.Target)
+	if err != nil || failed != nil {
+		t.Fatal(err, failed)
+	}
+	defer source.close()
+	defer target.close()
+	im := &importer{target: target}
+	if _, err := im.settleLocked(t.Context(), nil, source, time.Millisecond); err == nil || !strings.Contains(err.Error(), "has not caught up") {
+		t.Fatalf("got %v", err)
+	}
+	p.source.Must("SET lock_wait_timeout = 60; INSERT shop.t VALUES (2)")
+	p.target.Must("UNLOCK TABLES")
+	if r, err := switchOver(); err != nil || !r.Switched {
+		t.Fatalf("got %+v, %v", r, err)
+	}
+	p.wantOnTarget("SELECT n FROM shop.t", "[[1] [2]]")
+}
