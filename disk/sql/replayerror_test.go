@@ -17,6 +17,7 @@ func TestOnlyRejectedChangesCountAsSuch(t *testing.T) {
 		t.Error("a missing table does not count as a rejected change")
 	}
 	for i, err := range []error{nil, context.Canceled, syscall.ENOSPC, failed(errno.RecordFileFull), failed(errno.GetErrno),
+		applyError{syscall.EMFILE}, applyError{&applier.Failure{Cause: toMySQLError(syscall.ENFILE)}},
 		applyError{syscall.ENOSPC}, applyError{binlog.ErrCorrupt}, errors.Join(failed(errno.NoSuchTable), syscall.ENOSPC)} {
 		if IsRejectedChange(err) {
 			t.Errorf("error %d counts as a rejected change: %v", i, err)
