@@ -57,6 +57,7 @@ type Node struct {
 	tier      *tier.Tier // nil: none
 	tierMark  string     // the tier's mark at close, for the next process
 	heldMark  string     // what restoredMark returned at startup
+	adopts    bool       // the data folder was unused, and gets a copy of the memory file's items
 	waking    waking
 	net       *netio.Server
 	placement *numa.Plan

@@ -60,6 +60,13 @@ func (n *Node) openKeyspace() error {
 	}
 	c.Held = n.restoredMark()
 	n.heldMark = c.Held
+	if c.Held == persist.HeldAlone {
+		isUsed, err := hasKeyspaceFiles(p.Folder)
+		if err != nil {
+			return err
+		}
+		n.adopts = !isUsed
+	}
 	isNamed := slices.ContainsFunc(n.store.Restart().State, func(f slab.Field) bool { return f.Name == memberState })
 	if !isNamed && n.config.Cluster.Listen != "" && c.Mode == persist.ModeLog { // 1.0.0-rc1 stored the name only in the folder
 		c.HeldLacks = memberState
@@ -142,13 +149,32 @@ func (n *Node) restoredMark() string {
 // at startup. A new mark would hide that values were lost.
 func (n *Node) savedMark() []slab.Field {
 	mark := n.heldMark
-	if n.keyspace != nil {
+	if n.keyspace != nil && !n.isAdoptionAbandoned() {
 		mark = n.keyspace.Mark()
 	}
 	if mark == "" {
 		return nil
 	}
 	return []slab.Field{{Name: markField, Value: mark}}
+}
+
+// isAdoptionAbandoned reports whether the node ends without having served from its new data folder.
+func (n *Node) isAdoptionAbandoned() bool { return n.adopts && n.started.IsZero() }
+
+// undoAdoption runs when the memory file has been saved again. The node may now run without the new data folder, whose
+// outdated copy would take precedence over the memory file at a later start.
+func (n *Node) undoAdoption() error {
+	if !n.isAdoptionAbandoned() {
+		return nil
+	}
+	disk, err := dio.Folder(n.config.Persist.Folder)
+	if err == nil {
+		err = persist.Clear(disk)
+	}
+	if err != nil {
+		return fmt.Errorf("[persist] cannot remove the copy of the memory file from %s: %w", n.config.Persist.Folder, err)
+	}
+	return nil
 }
 
 // reopenStore discards the contents of the memory file and creates an empty store. The flash tier, which the store

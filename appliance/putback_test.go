@@ -3,8 +3,11 @@ package appliance
 import (
 	"bytes"
 	"context"
+	"net"
 	"os"
 	"path/filepath"
+	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -76,5 +79,35 @@ func testLossBehindARefusedStart(t *testing.T, damage func(t *testing.T, flash, 
 	defer l.Unlock()
 	if it, _ := l.Find(now); it.IsNil() {
 		t.Error("the first value is lost")
+	}
+}
+
+// A failed start must not leave its copy of the memory file in a new data folder, where it would later replace newer items.
+func TestFailedStartLeavesNewFolderUnused(t *testing.T) {
+	for _, mode := range []string{"log", "snapshot"} {
+		w, folder := newWarm(t), t.TempDir()
+		persisted := []string{"-o", "panda_persist=" + mode + ",panda_data=" + folder}
+		w.start()
+		w.expect("set deleted 0 0 1\r\nx", "STORED\r\n")
+		w.save()
+		busy, err := net.Listen("tcp", "127.0.0.1:0")
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer busy.Close()
+		_, port, _ := net.SplitHostPort(busy.Addr().String())
+		if code, printed := runProgram(t, w.command(append(persisted, "-p", port)...)); code == 0 || !strings.Contains(printed, "failed to listen") {
+			t.Fatalf("with a port that is in use: exit code %d: %s", code, printed)
+		}
+		w.start()
+		w.expect("delete deleted", "DELETED\r\n")
+		w.expect("set kept 7 0 4\r\nhere", "STORED\r\n")
+		for _, signal := range []syscall.Signal{syscall.SIGUSR1, syscall.SIGUSR1, syscall.SIGTERM} { // the last start has only the folder
+			w.stop(signal, 0)
+			w.start(persisted...)
+			w.expect("get deleted", "END\r\n")
+			w.expect("get kept", keptIsThere)
+		}
+		w.stop(syscall.SIGTERM, 0)
 	}
 }

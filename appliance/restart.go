@@ -165,5 +165,5 @@ func (n *Node) save() error {
 		return fmt.Errorf("%w: %w", ErrSave, err)
 	}
 	n.log.Info("[restart] saved", "file", n.config.MemoryFile, "took", time.Since(from).Round(time.Millisecond).String())
-	return nil
+	return n.undoAdoption()
 }

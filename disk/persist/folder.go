@@ -4,7 +4,9 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"path"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/pandabeardb/panda/disk/dio"
@@ -62,6 +64,26 @@ func (k *Keyspace) openFolder() (m manifest, err error) {
 		return m, ErrFolder
 	}
 	return m, nil
+}
+
+// Clear removes the keyspace's files, so that the folder accepts a store that was saved without it (HeldAlone) again. The
+// folder must hold nothing but a copy of that store. The snapshot is removed last, so that an interruption leaves that copy.
+func Clear(disk dio.FS) error {
+	lock, err := disk.Lock(lockName)
+	if err != nil {
+		return err
+	}
+	defer lock.Close()
+	infos, err := disk.List(".")
+	number := strings.Repeat("[0-9]", 16)
+	for _, pattern := range [...]string{folderName, number + ".log", number + ".snapshot"} {
+		for _, info := range infos {
+			if matches, _ := path.Match(pattern, info.Name()); matches && err == nil {
+				err = errors.Join(disk.Remove(info.Name()), disk.SyncFolder("."))
+			}
+		}
+	}
+	return err
 }
 
 // checkEnd returns an error if the log ends before the segment named in the KEYSPACE file, which means that the last
