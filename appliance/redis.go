@@ -146,6 +146,7 @@ func (p *redisPart) open() error {
 	if err := p.server.CarryUsers(config.CarriedChanges().RedisUsers); err != nil {
 		return err
 	}
+	p.server.InheritChanges(p.inheritedChanges())
 	p.warnOfConfigFile()
 	if !c.AsRedis {
 		p.warnOfForeignDump()

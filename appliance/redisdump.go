@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"time"
 
 	"github.com/pandabeardb/panda/appliance/config"
@@ -295,6 +296,27 @@ func (p *redisPart) loadProgress(name string, total int64) (show func(read int64
 			p.log.Info("Loading "+name, "bytes", read, "of", total, "percent", 100*read/max(total, 1))
 		}
 	}, func() {}
+}
+
+// unsavedField carries the number of changes that the last dump lacks through an upgrade or warm restart.
+const unsavedField = "redis_unsaved_changes"
+
+// inheritedChanges returns the number that appendUnsavedField added in the previous process.
+func (p *redisPart) inheritedChanges() int64 {
+	n, _ := strconv.ParseInt(fieldOf(p.node.store.Restart().State, unsavedField), 10, 64) // 0 without the field
+	return n
+}
+
+// appendUnsavedField adds that number to the state that the next process gets.
+func (p *redisPart) appendUnsavedField(state []slab.Field) []slab.Field {
+	n := p.inheritedChanges()
+	if p.server != nil && p.loaded {
+		n = p.server.UnsavedChanges()
+	}
+	if n == 0 {
+		return state
+	}
+	return setField(state, slab.Field{Name: unsavedField, Value: strconv.FormatInt(n, 10)})
 }
 
 // saveDump writes dump.rdb at shutdown if save points are configured. The loops have stopped.

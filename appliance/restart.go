@@ -137,6 +137,7 @@ func (n *Node) save() error {
 		state = n.store.Restart().State
 	}
 	state = n.redis.appendPartialField(n.redis.appendFunctionFields(slices.Clone(state)))
+	state = n.redis.appendUnsavedField(state)
 	for _, f := range n.savedMark() {
 		state = setField(state, f)
 	}

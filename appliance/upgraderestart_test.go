@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/pandabeardb/panda/internal/ports"
+	"github.com/pandabeardb/panda/internal/testenv"
 )
 
 func TestFailedUpgradeRestartsWithTheOldConfiguration(t *testing.T) {
@@ -98,6 +99,24 @@ func TestUpgradeAfterConfigRewriteOverridesIncludedFiles(t *testing.T) {
 	if got := exchangeLines(t, address, "CONFIG GET timeout; CONFIG GET hz; ACL USERS; QUIT"); got != "*2 $7 timeout $3 300 *2 $2 hz $2 20 *1 $7 default +OK" {
 		t.Error(got)
 	}
+}
+
+// Changes that the dump lacks must count toward the save points of the next process.
+func TestUpgradeKeepsUnsavedChanges(t *testing.T) {
+	binary, address := program(t, "panda"), ports.Address(t)
+	_, port, _ := net.SplitHostPort(address)
+	t.Chdir(t.TempDir())
+	pid := launchListed(t, Nodes, binary, "redis-server", "--bind", "127.0.0.1", "--port", port, "--save", "")
+	exchangeLines(t, address, "SET a 1; SAVE; SET b 2; SET c 3; QUIT")
+	defer endProcess(t, upgradeTo(t, upgradeTo(t, pid)))
+	hasUnsaved := func(count string) bool {
+		return strings.Contains(exchangeLines(t, address, "INFO persistence; QUIT"), "rdb_changes_since_last_save:"+count+" ")
+	}
+	if !hasUnsaved("2") {
+		t.Fatal("the new process does not count the two unsaved changes")
+	}
+	exchangeLines(t, address, `CONFIG SET save "1 2"; QUIT`)
+	testenv.Await(t, "a dump", func() bool { return hasUnsaved("0") })
 }
 
 // The daemon, a restarted process and the successor all read the configuration again.

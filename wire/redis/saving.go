@@ -227,6 +227,18 @@ func (srv *Server) saveIfDue(nowMS int64) {
 	}
 }
 
+// UnsavedChanges returns the number of changes that the last dump lacks. It is at least 1 if a dump is required.
+func (srv *Server) UnsavedChanges() int64 {
+	d := srv.dumps()
+	if srv.isDumpRequired(d) {
+		return max(1, srv.changes()-d.Changes)
+	}
+	return srv.changes() - d.Changes
+}
+
+// InheritChanges counts the UnsavedChanges of the previous process toward the save points.
+func (srv *Server) InheritChanges(n int64) { srv.keylessChanges.Add(n) }
+
 // SavesAtEnd reports whether the server should write a dump when it stops.
 func (srv *Server) SavesAtEnd() bool {
 	if srv.HasPartialData() { // the last dump is complete, unlike the data
