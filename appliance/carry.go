@@ -53,3 +53,22 @@ func checkCarriedFolder(c *config.Config) error {
 	}
 	return fmt.Errorf("%w: they are in %s, which the configuration no longer names as the data folder; --without-items upgrades anyway", errItems, old)
 }
+
+// checkCarriedMemory refuses an upgrade if the new process would not use the memory file and the flash files that hold the
+// items. It may have further flash files after those.
+func checkCarriedMemory(c *config.Config) error {
+	old := config.CarriedChanges()
+	if old.MemoryFile == "" {
+		return nil
+	}
+	if !isSameFile(old.MemoryFile, c.MemoryFile) {
+		return fmt.Errorf("%w: they are in %s, which the configuration no longer names as the memory file; --without-items upgrades anyway", errItems, old.MemoryFile)
+	}
+	for i, f := range old.Flash.Files {
+		if now := c.Flash.Files; i >= len(now) || !isSameFile(f.Path, now[i].Path) || f.Bytes != now[i].Bytes || old.Flash.PageBytes != c.Flash.PageBytes {
+			return fmt.Errorf("%w: the flash file %s would lose its values, because its size, page size or place in the list has changed; "+
+				"--without-items upgrades anyway", errItems, f.Path)
+		}
+	}
+	return nil
+}

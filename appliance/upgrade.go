@@ -146,6 +146,8 @@ func (s *succession) run() (os.Signal, error) {
 		items = config.AnyItems
 	} else if s.config.Persist.On() {
 		s.changes.DataFolder = s.config.Persist.Folder
+	} else {
+		s.changes.MemoryFile, s.changes.Flash = s.config.MemoryFile, s.config.Flash
 	}
 	if s.carried, err = writeCarried(s.changes); err != nil {
 		return nil, err
@@ -285,6 +287,9 @@ func (s *succession) leave(complaint string) {
 	defer cancel()
 	if err := s.node.leave(ctx); err != nil {
 		s.log.Warn(complaint, "error", err)
+		if errors.Is(err, ErrSave) || errors.Is(err, ErrPersist) {
+			s.step("WARNING: the new process may lack items, because the old one could not save them: %v", err)
+		}
 	}
 	if addTableState(&last); hasMySQL { // the successor waits for the data directory
 		if err := last.Write(s.carried); err != nil {
@@ -409,7 +414,7 @@ func (p *process) awaitMemory() error {
 		return nil
 	}
 	closeLeakedConnections()
-	if err := errors.Join(p.config.Succeed(p.launch.items), checkCarriedFolder(&p.config), checkMySQL(&p.config.MySQL)); err != nil {
+	if err := errors.Join(p.config.Succeed(p.launch.items), checkCarriedFolder(&p.config), checkCarriedMemory(&p.config), checkMySQL(&p.config.MySQL)); err != nil {
 		return err
 	}
 	logins, err := configuredLogins(p.config, p.launch.sockets)

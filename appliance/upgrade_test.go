@@ -349,6 +349,51 @@ func TestUpgradeToIncompatibleItemSettings(t *testing.T) {
 	}
 }
 
+// TestUpgradeToOtherItemFiles checks that a successor is refused if it would not find the items in its files.
+func TestUpgradeToOtherItemFiles(t *testing.T) {
+	needUpgrades(t)
+	folder := t.TempDir()
+	file := filepath.Join(folder, "panda.toml")
+	configure := func(text string) { putFiles(t, map[string]string{file: strings.ReplaceAll(text, "@", folder+"/")}) }
+	const memory, flash = "memory.file = '@m'\n", "flash.files = ['@f:64MB']\n"
+	configure(memory + flash)
+	r, _, address := startNodeProcess(t, "--config", file)
+	if got := talk("tcp", address, "set kept 7 0 4\r\nhere"); got != "STORED\r\n" {
+		t.Fatal(got)
+	}
+	for _, text := range []string{
+		"", "memory.file = '@other'\n" + flash, memory, memory + flash + "flash.page_size = '4MB'",
+		memory + "flash.files = ['@f:128MB']", memory + "flash.files = ['@g:64MB', '@f:64MB']",
+	} {
+		configure(text)
+		if code, printed := askUpgrade(t, "--pid", strconv.Itoa(r.Process.Pid)); code != 1 || !strings.Contains(printed, "the items would be lost") {
+			t.Fatalf("%q: exit code %d: %s", text, code, printed)
+		}
+	}
+	configure(memory + "flash.files = ['@./f:64MB', '@g:64MB']")
+	next := upgradeTo(t, r.Process.Pid)
+	if got := talk("tcp", address, "get kept"); got != keptIsThere {
+		t.Errorf("with one more flash file: %q", got)
+	}
+	configure("")
+	endProcess(t, upgradeTo(t, next, "--without-items"))
+}
+
+// TestUpgradeReportsFailedSave checks that the requester is told if the old process could not save its items.
+func TestUpgradeReportsFailedSave(t *testing.T) {
+	needUpgrades(t)
+	file := filepath.Join(t.TempDir(), "memory")
+	r, _, _ := startNodeProcess(t, "--memory-file", file)
+	if err := os.Mkdir(file+".meta.tmp", 0o700); err != nil {
+		t.Fatal(err)
+	}
+	next, printed := upgradeWithReport(t, r.Process.Pid)
+	if !strings.Contains(printed, "WARNING: the new process may lack items") {
+		t.Error(printed)
+	}
+	endProcess(t, next)
+}
+
 // TestUpgradeWithFlash checks that clients wait, because only one process can have the flash files.
 func TestUpgradeWithFlash(t *testing.T) {
 	needUpgrades(t)

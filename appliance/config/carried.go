@@ -30,6 +30,8 @@ type Carried struct {
 	AutoIncrements map[string]uint64 // likewise
 	InitVariables  map[string]string // likewise
 	DataFolder     string            // the folder that holds the items; "" if there is none, or if the items may be left behind
+	MemoryFile     string            // likewise, for a node without a data folder
+	Flash          Flash             // holds the values that are not in MemoryFile
 }
 
 // carriedFile returns the file that the previous process passed on, or nil. An older release leaves a stale
