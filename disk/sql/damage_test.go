@@ -13,6 +13,7 @@ func TestWhichPanicsEndTheProcess(t *testing.T) {
 		"myisam.(*changingCursor).Next datadir.(*marked).Next":                                     false,
 		"frm.ReadTable datadir.(*Dir).Definition":                                                  false,
 		"buffer.(*File).get innodb.(*scan).Next":                                                   true,
+		"sql/mdl.(*Manager).grant sql/mdl.(*Manager).Acquire":                                      true,
 		"innodb/mvcc.(*Trx).Lock innodb.(*scan).Next":                                              true,
 		"innodb.(*writer).apply innodb.(*Transaction).Commit sql/txn.(*composite).commit":          true,
 		"sql/txn.(*composite).commit sql/txn.(*Txn).RunStatement":                                  true,

@@ -67,9 +67,9 @@ func stackFunctions() (names []string) {
 var (
 	// storagePackages lists the packages that own pages, files and rows.
 	storagePackages = []string{"disk/innodb", "disk/myisam", "disk/csv", "disk/datadir", "disk/memory", "disk/sql/txn.(*composite)"}
-	// sharedState lists the code whose state changes even during a read: the buffer pool, file descriptors and row
-	// locks.
-	sharedState = []string{"disk/buffer.", "disk/dio.", "disk/datadir.(*tableFile)", "disk/innodb/mvcc.(*Trx)", "disk/innodb/mvcc.(*Store)"}
+	// sharedState lists the code whose state changes even during a read: the buffer pool, file descriptors, row
+	// locks and metadata locks.
+	sharedState = []string{"disk/buffer.", "disk/dio.", "disk/datadir.(*tableFile)", "disk/innodb/mvcc.(*Trx)", "disk/innodb/mvcc.(*Store)", "disk/sql/mdl.(*Manager)"}
 	// readMethods are the entry points of storagePackages that change nothing and use defer to release their latches.
 	readMethods = []string{"Scan", "Next", "Definition", "View", "Triggers"}
 )

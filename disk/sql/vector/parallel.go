@@ -1,7 +1,9 @@
 package vector
 
 import (
+	"fmt"
 	"runtime"
+	"runtime/debug"
 	"runtime/metrics"
 
 	"github.com/pandabeardb/panda/disk"
@@ -64,7 +66,14 @@ func (s *Scan) takeWorker(like *worker) *worker {
 // help runs a helper until its cursor ends or its output must be consumed. The statement's goroutine does the rest.
 func (w *worker) help() {
 	defer close(w.finished)
-	defer func() { w.panicked = recover() }()
+	defer func() {
+		if w.isReading { // the cursor has panicked and may hold a latch, so the process must end
+			return
+		}
+		if cause := recover(); cause != nil {
+			w.panicked = fmt.Sprintf("%v\n%s", cause, debug.Stack())
+		}
+	}()
 	for !w.work(true) {
 	}
 }

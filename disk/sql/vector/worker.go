@@ -36,8 +36,9 @@ type worker struct {
 	ended    bool
 	failed   error // returned after the output
 
-	finished chan struct{} // for a helper: closed when its goroutine has stopped; nil if no goroutine is running
-	panicked any
+	finished  chan struct{} // for a helper: closed when its goroutine has stopped; nil if no goroutine is running
+	panicked  any
+	isReading bool // the source is running
 }
 
 // start makes the worker read another cursor. The worker's previous output must have been consumed.
@@ -67,7 +68,9 @@ func (w *worker) work(keep bool) (stop bool) {
 		if w.batch != nil {
 			w.read += int64(w.batch.Rows)
 		}
-		if w.batch, w.failed = w.source.next(); w.batch == nil {
+		w.isReading = true
+		w.batch, w.failed = w.source.next()
+		if w.isReading = false; w.batch == nil {
 			w.ended = true
 			return true
 		}

@@ -81,8 +81,9 @@ func (m *Machine) command(s *lua.State, raises bool) int {
 	start := c.Mark()
 	args, refusal := m.commandArgs(s)
 	if refusal == "" {
-		c.RESP3 = m.resp3
+		c.RESP3, m.inServer = m.resp3, true
 		refusal = m.host.Run(c, args)
+		m.inServer = false
 	}
 	var result lua.Value
 	failed := refusal != ""

@@ -42,6 +42,7 @@ type Machine struct {
 	host      Host
 	call      *command.Call
 	words     words
+	inServer  bool   // the server is running a command, of the script or of another client
 	viaServer bool   // a function of the table "server" is running
 	resp3     bool   // see redis.setresp
 	source    string // where an uncaught error was raised
@@ -89,13 +90,20 @@ func (m *Machine) IsRedis70() bool { return m.redis70 }
 func (m *Machine) open() {
 	*m = Machine{redis70: m.redis70, scripts: map[*Script]lua.Value{}, libraries: map[*Library]map[string]lua.Value{}}
 	m.s = lua.NewState(lua.Config{
-		Poll:        func() error { return m.host.Poll() },
+		Poll:        m.poll,
 		MemoryLimit: func() int { return m.host.MemoryLimit() },
 	})
 	for i, text := range nameTexts {
 		m.names[i] = m.s.Pin(m.s.NewString(text))
 	}
 	m.openSandbox()
+}
+
+func (m *Machine) poll() error {
+	m.inServer = true
+	err := m.host.Poll()
+	m.inServer = false
+	return err
 }
 
 // MemoryBytes returns the size of the interpreter's heap.
@@ -227,7 +235,10 @@ func (e commandError) Error() string { return string(e) }
 func (m *Machine) protect(host Host, push func() (args int), use func(result lua.Value)) (err error) {
 	m.host, m.source = host, ""
 	defer func() {
-		if r := recover(); r != nil { // a panic in one script must not end the process
+		if m.inServer { // a command has panicked, and may have left its keys half changed or locked
+			return
+		}
+		if r := recover(); r != nil { // a panic in the interpreter must not end the process
 			host.Log(LogWarning, fmt.Sprintf("BUG: a script has panicked: %v\n%s", r, debug.Stack()))
 			m.open()
 			err = errorText("ERR internal error in the script engine")
