@@ -1,43 +1,52 @@
 package command
 
+import "slices"
+
+// secretParameters are the parameters whose values CONFIG SET does not show.
+var secretParameters = []string{
+	"requirepass", "masterauth", "masteruser", "primaryauth", "primaryuser", "tls-key-file-pass", "tls-client-key-file-pass",
+}
+
 // HideSecrets returns args with passwords redacted, for logs and MONITOR.
 func (r *Spec) HideSecrets(args [][]byte) [][]byte {
-	from := len(args)
 	switch r.Name {
 	case "auth":
-		from = 1
+		return redact(args, 1, len(args))
 	case "acl|setuser", "acl|deluser":
-		from = 2
+		return redact(args, 2, len(args))
 	case "config|set":
 		for i := 2; i+1 < len(args); i += 2 {
-			if Equal(args[i], "requirepass") || Equal(args[i], "masterauth") || Equal(args[i], "masteruser") || Equal(args[i], "tls-key-file-pass") {
-				args = replaceArg(args, i+1)
+			if slices.ContainsFunc(secretParameters, func(name string) bool { return Equal(args[i], name) }) {
+				args = redact(args, i+1, 1)
 			}
 		}
 	case "hello":
-		for i := 2; i+2 < len(args); i++ {
-			if Equal(args[i], "auth") {
-				return replaceArg(replaceArg(args, i+1), i+2)
+		for i := 2; i < len(args); i++ {
+			switch {
+			case Equal(args[i], "setname"):
+				i++
+			case Equal(args[i], "auth"):
+				args = redact(args, i+1, 2)
 			}
 		}
 	case "migrate":
-		for i := 6; i+1 < len(args); i++ {
-			if Equal(args[i], "auth") {
-				return replaceArg(args, i+1)
-			}
-			if Equal(args[i], "auth2") && i+2 < len(args) {
-				return replaceArg(replaceArg(args, i+1), i+2)
+		for i := 6; i < len(args) && !Equal(args[i], "keys"); i++ {
+			switch {
+			case Equal(args[i], "auth"):
+				args = redact(args, i+1, 1)
+			case Equal(args[i], "auth2"):
+				args = redact(args, i+1, 2)
 			}
 		}
-	}
-	for ; from < len(args); from++ {
-		args = replaceArg(args, from)
 	}
 	return args
 }
 
-func replaceArg(args [][]byte, i int) [][]byte {
-	args = append([][]byte(nil), args...)
-	args[i] = []byte("(redacted)")
+// redact returns a copy of args in which up to n arguments are replaced.
+func redact(args [][]byte, from, n int) [][]byte {
+	args = slices.Clone(args)
+	for i := from; i < min(from+n, len(args)); i++ {
+		args[i] = []byte("(redacted)")
+	}
 	return args
 }
