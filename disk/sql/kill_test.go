@@ -1,9 +1,12 @@
 package sql_test
 
 import (
+	"path/filepath"
 	"testing"
 	"testing/synctest"
 
+	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/datadir"
 	"github.com/pandabeardb/panda/disk/sql"
 	"github.com/pandabeardb/panda/disk/sql/sqltest"
 )
@@ -84,4 +87,55 @@ func TestInterruptedWaitIsNoDamage(t *testing.T) {
 		killQuery("CHECKSUM TABLE t", "1317 "+interrupted)
 		killQuery("SELECT column_name FROM information_schema.columns WHERE table_name = 'v'", "1317 "+interrupted)
 	})
+}
+
+// A hookedDirectory calls a function whenever a transaction begins.
+type hookedDirectory struct {
+	*datadir.Dir
+	onBegin func()
+}
+
+func (d *hookedDirectory) Begin(o disk.TransactionOptions) (disk.Transaction, error) {
+	d.onBegin()
+	return d.Dir.Begin(o)
+}
+
+// Many statements write their rows after the search has ended, or without any search. The table is too small for its scan
+// to notice the kill.
+func TestKillStopsTheWritePhase(t *testing.T) {
+	dir, err := datadir.Open(t.TempDir(), datadir.Options{Write: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer dir.Close()
+	hooked := &hookedDirectory{dir, func() {}}
+	server, err := sql.Open(hooked)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer server.Close()
+	s, err := connected(server, "root", 1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer s.Close()
+	file := "'" + filepath.Join(t.TempDir(), "rows") + "'"
+	expectAnswers(t, s, "CREATE DATABASE k", "ok", "USE k", "ok", "CREATE TABLE t (a INT PRIMARY KEY, b INT) ENGINE=InnoDB", "ok",
+		"INSERT INTO t VALUES (1, 0), (2, 0)", "ok", "SELECT a + 2, b FROM t INTO OUTFILE "+file, "ok")
+	for _, statement := range []string{
+		"DELETE FROM t",
+		"DELETE IGNORE t FROM t JOIN t u USING (a)",
+		"UPDATE t SET b = 1",
+		"UPDATE IGNORE t SET a = a + 2",
+		"UPDATE t JOIN t u USING (a) SET t.b = 1",
+		"INSERT IGNORE INTO t SELECT a + 2, b FROM t",
+		"REPLACE INTO t VALUES (1, 1), (3, 1)",
+		"LOAD DATA INFILE " + file + " INTO TABLE t",
+		"ALTER TABLE t MODIFY b DECIMAL(2,1), ORDER BY a",
+	} {
+		hooked.onBegin = s.Interrupt
+		expectAnswers(t, s, statement, "1317 Query execution was interrupted")
+		hooked.onBegin = func() {}
+		expectAnswers(t, s, "SELECT * FROM t", "ok 1|0; 2|0")
+	}
 }

@@ -48,7 +48,7 @@ func (w *Writer) copyRows(from *planner.Source, next func() (*disk.Row, error), 
 	made := make([][]byte, len(named))
 	for {
 		row, err := next()
-		if err != nil {
+		if err = cmp.Or(err, w.checkKilled()); err != nil {
 			return copied, err
 		}
 		if row == nil {

@@ -224,6 +224,9 @@ func (d *Delete) deleteRow(w *Writer, row *disk.Row) error {
 // deleteRow deletes a row and fires its triggers. The result `deleted` is false if the statement has removed the row
 // already, through a cascade or under another alias.
 func (w *Writer) deleteRow(row *disk.Row) (deleted bool, err error) {
+	if err = w.checkKilled(); err != nil {
+		return false, err
+	}
 	if row, err = w.reread(row); row == nil {
 		return false, err
 	}

@@ -434,6 +434,9 @@ func (i *Insert) writeRow(row [][]byte) error {
 	if i.StrictError != nil {
 		return i.StrictError
 	}
+	if err := i.checkKilled(); err != nil {
+		return err
+	}
 	if ok, err := i.completeRow(row); !ok {
 		return err
 	}

@@ -231,6 +231,9 @@ func (u *Update) writeRow(t *updateTarget, row *disk.Row, changed [][]byte) erro
 	if w.StrictError != nil {
 		return w.StrictError
 	}
+	if err := w.checkKilled(); err != nil {
+		return err
+	}
 	if done, err := w.beforeUpdate(row.Values, changed, t.sets); err != nil {
 		return err
 	} else if done { // unlike ON DUPLICATE KEY UPDATE, UPDATE fires the triggers for an unchanged row

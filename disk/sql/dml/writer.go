@@ -479,6 +479,14 @@ func (w *Writer) rereadAfterProgram(row *disk.Row, changed [][]byte) (*disk.Row,
 	return now, nil
 }
 
+// checkKilled runs before each row's change, because many statements write after their scan has ended, or have no scan.
+func (w *Writer) checkKilled() error {
+	if w.ctx.IsKilled() {
+		return disk.ErrKilled
+	}
+	return nil
+}
+
 // The methods `insert`, `update` and `remove` are the only functions that change rows; they also update the status
 // counters. The parameter `over` means that the caller will modify a conflicting row, if there is one.
 func (w *Writer) insert(values [][]byte, over bool) error {
