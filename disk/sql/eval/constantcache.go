@@ -1,6 +1,7 @@
 package eval
 
 import (
+	"errors"
 	"strings"
 
 	"github.com/pandabeardb/panda/disk"
@@ -128,11 +129,11 @@ func convertStringLiteral(e *Expression) {
 }
 
 // foldForColumn evaluates a constant that is compared with a column, or returns nil. For the parameter `rounds`, see
-// convertConstant.
-func foldForColumn(s *Session, e Expression, column *Column, rounds bool) *Literal {
+// convertConstant. The result `lost` is a warning that the caller must raise at run time, where strict mode applies.
+func foldForColumn(s *Session, e Expression, column *Column, rounds bool) (_ *Literal, lost *errno.Error) {
 	l, literal := e.(*Literal)
 	if _, kept := e.(*Cached); column == nil || literal || kept || ColumnCount(e) != 1 {
-		return l
+		return l, nil
 	}
 	c, temporal := column.Definition.Type, column.typ.IsTemporal()
 	converted := temporal || c == disk.TypeYear || c == disk.TypeLongLong && rounds // the constant is converted when the comparison is compiled
@@ -141,17 +142,32 @@ func foldForColumn(s *Session, e Expression, column *Column, rounds bool) *Liter
 		!converted && e.Type().Class() == values.ClassInt && c.IsInteger(),
 		column.typ.HasDate() && e.Type().Class() == values.ClassString, // it is compared as a date
 		e.Type().IsTemporal() && column.typ.Column != disk.TypeTime && (c != disk.TypeYear || !e.Type().HasDate()):
-		return nil
+		return nil, nil
 	}
 	if _, known := ConstantNonNull(s, e); !known {
-		return nil
+		return nil, nil
+	}
+	if s.Personality.RejectsInvalidValues() && s.Warn != nil {
+		if v, warning := evalStrictly(s, e); warning != nil {
+			return &Literal{Value: v.Clone(), typ: *e.Type()}, warning
+		}
 	}
 	ctx := Context{Session: s}
 	v := e.Eval(&ctx)
 	if converted && !e.Type().IsTemporal() { // 5.5 evaluates it twice, first to test for NULL
 		v = e.Eval(&ctx)
 	}
-	return &Literal{Value: v.Clone(), typ: *e.Type()}
+	return &Literal{Value: v.Clone(), typ: *e.Type()}, nil
+}
+
+// evalStrictly evaluates a constant without raising warnings, and returns the first one that strict mode refuses.
+func evalStrictly(s *Session, e Expression) (v values.Value, refused *errno.Error) {
+	quiet := s.WithoutWarnings()
+	errors.As(quiet.Strictly(func() error {
+		v = e.Eval(&Context{Session: quiet})
+		return nil
+	}), &refused)
+	return v, refused
 }
 
 // convertBetweenBound is like convertConstant for a bound of BETWEEN. It does not convert a string that is not entirely
@@ -175,7 +191,7 @@ func convertConstant(s *Session, column, constant *Expression, rounds bool) {
 	if _, warns := (*constant).(*convertedText); !ok || warns && !c.typ.IsTemporal() { // it must warn at run time
 		return
 	}
-	l := foldForColumn(s, bindForColumn(s, c, *constant), c, rounds)
+	l, lost := foldForColumn(s, bindForColumn(s, c, *constant), c, rounds)
 	if l == nil || l.Value.IsNull() || !c.Definition.Type.IsInteger() && c.Definition.Type != disk.TypeBit && !c.typ.IsTemporal() {
 		return
 	}
@@ -220,6 +236,9 @@ func convertConstant(s *Session, column, constant *Expression, rounds bool) {
 	*constant = fits
 	if cut && written && c.Definition.Type != disk.TypeLongLong && c.Definition.Type != disk.TypeYear {
 		*constant = &numericString{fits, kept, l.Value}
+	}
+	if lost != nil {
+		*constant = &doubtfulConstant{*constant, invalidDate{warning: lost}}
 	}
 }
 

@@ -30,11 +30,13 @@ type Reader interface {
 
 // EvalForPlan evaluates a constant string on which a plan depends. Unless the string is a literal, it may change, and so the
 // plan is not cached.
-func (s *Session) EvalForPlan(e Expression) ([]byte, bool) {
+func (s *Session) EvalForPlan(e Expression) (text []byte, ok bool, err error) {
 	if _, literal := e.(*Literal); !literal {
 		s.PlanTimeValues++
 	}
-	return (&Context{Session: s}).EvalString(e)
+	ctx := Context{Session: s}
+	text, ok = ctx.EvalString(e)
+	return text, ok, ctx.Err
 }
 
 // FromClientCharset converts a string from the client's character set to that of a collation.

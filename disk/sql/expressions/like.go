@@ -79,7 +79,9 @@ func newLike(s *eval.Session, args []eval.Expression, not bool) (eval.Expression
 			return nil, errno.New(errno.WrongArguments, "ESCAPE")
 		}
 		var given bool
-		if l.escape, given = s.EvalForPlan(args[2]); !given {
+		if l.escape, given, err = s.EvalForPlan(args[2]); err != nil && eval.IsFoldable(args[2]) { // a parameter has no value at PREPARE
+			return nil, err
+		} else if !given {
 			l.escape = []byte{'\\'}
 			break
 		}

@@ -105,7 +105,10 @@ func (u *UserVariable) EvalNumber(ctx *eval.Context, in values.Class) (values.Va
 	case in == values.ClassInt && v.Kind != values.Int && v.Kind != values.Uint:
 		v = values.OfInt(v.Int())
 	case in == values.ClassDouble && v.Kind != values.Double:
-		v = values.OfDouble(v.Double())
+		if v.Kind == values.String && ctx.Session.Personality.RejectsInvalidValues() {
+			v = v.WithWarning()
+		}
+		v = values.OfDouble(ctx.ToDouble(&v))
 	case in == values.ClassDecimal:
 		v = limitShownScale(ctx, ctx.NewDecimal(v.Decimal()))
 	}

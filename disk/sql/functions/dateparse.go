@@ -231,7 +231,7 @@ func (p *dateParser) dayOfWeek() int {
 func prepareStrToDate(c *Call, s *eval.Session) error {
 	column := disk.TypeDateTime
 	if eval.IsFoldable(c.Args[1]) {
-		if format, ok := s.EvalForPlan(c.Args[1]); ok {
+		if format, ok, err := s.EvalForPlan(c.Args[1]); ok && err == nil { // an error recurs if the call is evaluated
 			column = formatType(values.Narrow(format, c.argType(1)))
 		}
 	}
