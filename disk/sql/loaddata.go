@@ -83,7 +83,8 @@ func (s fileTransfer) loadFile(name string) []byte {
 	return content
 }
 
-// selectIntoFile executes SELECT … INTO OUTFILE and INTO DUMPFILE. The file must not exist.
+// selectIntoFile executes SELECT … INTO OUTFILE and INTO DUMPFILE. The file must not exist. A failure removes
+// it, because a partial file looks like a complete export.
 func (s fileTransfer) selectIntoFile(into *ast.Into, plan *planner.Query, ctx *eval.Context, out Output) error {
 	name := into.Outfile + into.Dumpfile
 	at, err := s.resolveFilePath(name)
@@ -123,8 +124,8 @@ func (s fileTransfer) selectIntoFile(into *ast.Into, plan *planner.Query, ctx *e
 		w.WriteRow(row, types)
 		return true
 	})
-	err = errors.Join(ctx.Err, w.Flush(), file.Close())
-	if err != nil {
+	if err = errors.Join(ctx.Err, w.Flush(), file.Close()); err != nil {
+		os.Remove(at)
 		return err
 	}
 	if w.Ambiguous {

@@ -131,14 +131,14 @@ func (s *Session) sendResultSet(plan *planner.Query, p *planner.Planner, paramet
 
 // selectInto executes SELECT … INTO. Variables accept at most one row.
 func (s *Session) selectInto(into *ast.Into, plan *planner.Query, p *planner.Planner, parameters []values.Value, out Output) error {
+	ctx := s.newEvalContext(p, parameters)
+	defer executor.ReleaseDerivedTables(ctx)
 	if len(into.Variables) == 0 {
-		return s.fileTransfer().selectIntoFile(into, plan, s.newEvalContext(p, parameters), out)
+		return s.fileTransfer().selectIntoFile(into, plan, ctx, out)
 	}
 	if len(into.Variables) != len(plan.Columns) {
 		return errno.New(errno.WrongNumberOfColumnsInSelect)
 	}
-	ctx := s.newEvalContext(p, parameters)
-	defer executor.ReleaseDerivedTables(ctx)
 	rows := 0
 	early := func(item int, v values.Value, t *values.Type) {
 		if u, ok := into.Variables[item].(*ast.UserVariable); ok {
