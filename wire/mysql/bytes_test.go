@@ -2,6 +2,7 @@ package mysql
 
 import (
 	"bytes"
+	"errors"
 	"testing"
 
 	"github.com/pandabeardb/panda/disk"
@@ -76,4 +77,14 @@ func bodies(p []byte) string {
 		all, p = append(all, p[headSize:headSize+n]), p[headSize+n:]
 	}
 	return string(bytes.Join(all, []byte("|")))
+}
+
+func TestWarningCountSaturates(t *testing.T) {
+	c := &conn{session: &session{engine: newEngine()}}
+	if err := errors.Join(c.ok(&results.Status{Warnings: 1 << 16}), c.eof(0, 1<<16)); err != nil {
+		t.Fatal(err)
+	}
+	if got, want := bodies(c.out), "\x00\x00\x00\x00\x00\xff\xff|\xfe\xff\xff\x00\x00"; got != want {
+		t.Errorf("have %q, want %q", got, want)
+	}
 }

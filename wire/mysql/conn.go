@@ -188,7 +188,7 @@ func (c *conn) ok(s *results.Status) error {
 	start := c.begin()
 	c.out = appendLength(append(c.out, 0), s.Affected)
 	c.out = appendLength(c.out, s.InsertID)
-	c.out = append(c.out, byte(s.Flags), byte(s.Flags>>8), byte(s.Warnings), byte(s.Warnings>>8))
+	c.out = appendWarningCount(append(c.out, byte(s.Flags), byte(s.Flags>>8)), s.Warnings)
 	if s.Info != "" {
 		c.out = appendText(c.out, s.Info)
 	}
@@ -201,6 +201,12 @@ func (c *conn) done() error { return c.ok(&results.Status{Flags: c.session.Setti
 // eof sends the EOF packet that follows the columns or the rows.
 func (c *conn) eof(flags results.StatusFlags, warnings int) error {
 	start := c.begin()
-	c.out = append(c.out, 0xfe, byte(warnings), byte(warnings>>8), byte(flags), byte(flags>>8))
+	c.out = append(appendWarningCount(append(c.out, 0xfe), warnings), byte(flags), byte(flags>>8))
 	return c.end(start)
+}
+
+// appendWarningCount appends a count in 16 bits. A larger count saturates, so that it never reads as 0.
+func appendWarningCount(dst []byte, n int) []byte {
+	n = min(n, 1<<16-1)
+	return append(dst, byte(n), byte(n>>8))
 }
