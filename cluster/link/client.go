@@ -134,9 +134,11 @@ func (c *Client) Send(call *Call, t Target, parts ...[]byte) {
 
 func (c *Client) append(number uint32, t Target, parts [][]byte) {
 	head := request{call: number, epoch: t.Epoch, stream: t.Stream, slot: t.Slot, protocol: t.Protocol}
+	length := 0
 	for _, p := range parts {
-		head.length += uint32(len(p))
+		length += len(p)
 	}
+	head.length = uint32(min(length, lengthMax+1)) // the other node refuses a longer request; a wrapped length would get past that
 	if t.Last {
 		head.flags |= flagLast
 	}

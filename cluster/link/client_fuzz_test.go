@@ -11,7 +11,7 @@ import (
 func FuzzReplies(f *testing.F) {
 	piece := func(call uint32, flags uint8, text string) []byte {
 		head := make([]byte, replyHead)
-		putReply(head, uint32(len(text)), call, flags)
+		putReply(head, uint64(len(text)), call, flags)
 		return append(head, text...)
 	}
 	f.Add(slices.Concat(piece(1, flagMore, "a"), piece(0, flagMoved, ""), piece(1, 0, "bc"), piece(2, flagClosed, "d")), uint8(4))

@@ -28,7 +28,7 @@
 // A stream is a session on the other node, opened by the first request that names it. A reply comes in one or
 // more pieces, each with this header:
 //
-//	length u32 | call u32 | flags u8 | 0 0 0
+//	length u32 | call u32 | flags u8 | upper bits of the length u16 | 0
 //
 // # Ownership
 //

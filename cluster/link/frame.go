@@ -54,14 +54,15 @@ func parseRequest(b []byte) request {
 }
 
 // putReply writes a reply header into the first replyHead bytes of b.
-func putReply(b []byte, length, call uint32, flags uint8) {
+func putReply(b []byte, length uint64, call uint32, flags uint8) {
 	_ = b[replyHead-1]
-	binary.LittleEndian.PutUint32(b, length)
+	binary.LittleEndian.PutUint32(b, uint32(length))
 	binary.LittleEndian.PutUint32(b[4:], call)
-	b[8], b[9], b[10], b[11] = flags, 0, 0, 0
+	b[8], b[9], b[10], b[11] = flags, byte(length>>32), byte(length>>40), 0
 }
 
-func parseReply(b []byte) (length, call uint32, flags uint8) {
+func parseReply(b []byte) (length uint64, call uint32, flags uint8) {
 	_ = b[replyHead-1]
-	return binary.LittleEndian.Uint32(b), binary.LittleEndian.Uint32(b[4:]), b[8]
+	length = uint64(binary.LittleEndian.Uint32(b)) | uint64(binary.LittleEndian.Uint16(b[9:]))<<32
+	return length, binary.LittleEndian.Uint32(b[4:]), b[8]
 }

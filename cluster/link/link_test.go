@@ -392,3 +392,19 @@ func TestDedicatedConnectionEndsWithItsSession(t *testing.T) {
 		}
 	}
 }
+
+// TestReplyAbove4GiB checks that the header has the whole length. Otherwise the rest of the reply would be read as the
+// replies to other calls.
+func TestReplyAbove4GiB(t *testing.T) {
+	var s session
+	var out wire.Out
+	s.beginReply(&out)
+	value := make([]byte, 1<<20)
+	for range 4097 {
+		out.Pin(value, nil, 0)
+	}
+	s.endReply(&out, flagMore)
+	if length, _, flags := parseReply(out.Buf); int64(length) != 4097<<20 || flags != flagMore {
+		t.Errorf("length %d, flags %d", length, flags)
+	}
+}

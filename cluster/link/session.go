@@ -296,7 +296,7 @@ func (s *session) endReply(out *wire.Out, more uint8) {
 		out.Rewind(s.mark)
 		return
 	}
-	putReply(out.Buf[s.at:], uint32(length), s.head.call, s.flags|more)
+	putReply(out.Buf[s.at:], uint64(length), s.head.call, s.flags|more)
 }
 
 // Body implements wire.Session.
