@@ -1,6 +1,9 @@
 package disk
 
-import "slices"
+import (
+	"errors"
+	"slices"
+)
 
 // A Form is the byte order in which a Row's values store integers.
 type Form uint8
@@ -54,6 +57,21 @@ func (r *Row) Size() (n int) {
 		n += len(v)
 	}
 	return n
+}
+
+// packedRowMax limits the values of a row in MyISAM and ARCHIVE, which store a row's length in 32 bits. It leaves room
+// for the rest of the record.
+const packedRowMax = 1<<32 - 1<<17
+
+// ErrPackedRowTooLong means that a row exceeds packedRowMax.
+var ErrPackedRowTooLong = errors.New("a row of a MyISAM or ARCHIVE table must be shorter than 4 GiB")
+
+// CheckPackedRow returns ErrPackedRowTooLong if the values are too long for one record.
+func CheckPackedRow(values [][]byte) error {
+	if row := (Row{Values: values}); int64(row.Size()) > packedRowMax {
+		return ErrPackedRowTooLong
+	}
+	return nil
 }
 
 // A Cursor iterates over rows in index order. It is not safe for concurrent use.

@@ -166,6 +166,9 @@ func (x *transaction) Scan(r disk.OpenTable, s *disk.Scan, _ disk.LockMode) (dis
 }
 
 func (x *transaction) Insert(r disk.OpenTable, values [][]byte) error {
+	if err := disk.CheckPackedRow(values); err != nil {
+		return err
+	}
 	t := r.(*table)
 	err := t.insert(t.definition, values)
 	if err == nil {

@@ -230,3 +230,18 @@ func TestRepairRefusesAnUnreadableIndexFile(t *testing.T) {
 		t.Errorf("with a missing file: %v", err)
 	}
 }
+
+func TestRowAbove4GiBIsRefused(t *testing.T) {
+	s := newSmallTable(t, 3)
+	s.put(1, blobRow(1, 10))
+	blobs := slices.Repeat([][]byte{make([]byte, 1<<20)}, 4096) // as if the table had that many more columns
+	for _, err := range []error{
+		s.tx.Insert(s.rows, append(blobRow(2, 0), blobs...)),
+		s.tx.Update(s.rows, find(t, s.rows, 1), append(blobRow(1, 0), blobs...)),
+	} {
+		if !errors.Is(err, disk.ErrPackedRowTooLong) {
+			t.Errorf("have %v", err)
+		}
+	}
+	s.verify()
+}

@@ -50,6 +50,9 @@ func (t *transaction) Insert(r disk.OpenTable, values [][]byte) error {
 	if err != nil {
 		return err
 	}
+	if err := disk.CheckPackedRow(values); err != nil {
+		return err
+	}
 	return t.noteChange(o, o.store.insert(o.record(values)))
 }
 
@@ -67,6 +70,9 @@ func (t *transaction) noteChange(o *table, err error) error {
 func (t *transaction) Update(r disk.OpenTable, row *disk.Row, values [][]byte) error {
 	o, err := t.open(r)
 	if err != nil {
+		return err
+	}
+	if err := disk.CheckPackedRow(values); err != nil {
 		return err
 	}
 	return t.noteChange(o, o.change(row, o.record(values)))
