@@ -20,6 +20,7 @@ const (
 	fieldNameUsed = 0x8000
 	inlineComment = 180 // TABLE_COMMENT_INLINE_MAXLEN
 	namesEnd      = 0xff
+	keyBytesMax   = 0xffff // the header stores the size of the keys in 16 bits
 	screenColumns = 80
 	screenRows    = 22
 )
@@ -50,6 +51,9 @@ func Append(dst []byte, t *disk.Table) ([]byte, error) {
 		return dst, err
 	}
 	keys, extra := appendKeys(nil, t), appendExtra(nil, t)
+	if len(keys) > keyBytesMax {
+		return dst, fmt.Errorf("%s cannot be stored: its indexes with their names and comments exceed %d bytes", t, keyBytesMax)
+	}
 	keyRoom := len(t.Indexes)*(8+keyPartsMax*9+nameBytesMax+1) + 16
 	for i := range t.Indexes {
 		if n := len(t.Indexes[i].Comment); n > 0 {

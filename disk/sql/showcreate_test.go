@@ -1,6 +1,9 @@
 package sql_test
 
-import "testing"
+import (
+	"strings"
+	"testing"
+)
 
 // TestShowCreateInCreatorsCharset reads definitions as mysqldump does, and as an ordinary client does.
 func TestShowCreateInCreatorsCharset(t *testing.T) {
@@ -22,4 +25,18 @@ func TestShowCreateInCreatorsCharset(t *testing.T) {
 			}
 		}
 	}
+}
+
+// TestDefinitionsBeyond16Bits checks the parts of a definition that have 16 bits in a .frm file.
+func TestDefinitionsBeyond16Bits(t *testing.T) {
+	g := newHouse(t).guest("test")
+	g.run("CREATE TABLE t (a INT, KEY (a) KEY_BLOCK_SIZE=66560) ENGINE=MyISAM KEY_BLOCK_SIZE=65544", "")
+	g.run("INSERT INTO t VALUES (1)", "")
+	g.run("SHOW CREATE TABLE t", "KEY_BLOCK_SIZE=65535")
+	g.run("CREATE TABLE u (a INT, KEY (a) KEY_BLOCK_SIZE=66560) ENGINE=MyISAM", "")
+	g.run("SHOW CREATE TABLE u", "KEY_BLOCK_SIZE=16384") // the largest block of MyISAM
+
+	key := ", KEY (a) COMMENT '" + strings.Repeat("x", 1024) + "'"
+	g.run("CREATE TABLE v (a INT"+strings.Repeat(key, 64)+") ENGINE=MyISAM", "names and comments exceed 65535 bytes")
+	g.run("CREATE TABLE v (a INT"+strings.Repeat(key, 62)+") ENGINE=MyISAM", "")
 }

@@ -275,7 +275,7 @@ func (d *Builder) setNumericOption(name string, n uint64) {
 	case "min_rows":
 		t.MinRows = uint32(min(n, 1<<32-1))
 	case "key_block_size":
-		t.KeyBlockSize = uint16(n)
+		t.KeyBlockSize = uint16(min(n, 1<<16-1))
 	case "checksum", "table_checksum":
 		set(disk.OptionChecksum, n != 0)
 	case "delay_key_write":

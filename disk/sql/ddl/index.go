@@ -72,7 +72,7 @@ func (d *Builder) AddKey(k *ast.Key) error { return d.addKey(k, 0) }
 // addKey adds an index with flags. An index generated for a foreign key is dropped when another index can serve that
 // key.
 func (d *Builder) addKey(k *ast.Key, flags uint16) error {
-	x := disk.Index{Name: k.Name, Unique: k.Primary || k.Unique, KeyBlockSize: uint16(k.BlockSize), Flags: flags, Invisible: k.Invisible}
+	x := disk.Index{Name: k.Name, Unique: k.Primary || k.Unique, KeyBlockSize: uint16(min(uint(k.BlockSize), 1<<16-1)), Flags: flags, Invisible: k.Invisible}
 	switch {
 	case k.Primary:
 		if d.Table.Index(primaryKeyName) >= 0 {
