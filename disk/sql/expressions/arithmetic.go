@@ -368,11 +368,19 @@ func (b *BitOperation) Eval(ctx *eval.Context) values.Value {
 	case ast.OpBitXor:
 		x ^= y
 	case ast.OpShiftLeft:
-		x <<= min(uint64(uint32(y)), 64)
+		x <<= shiftCount(ctx, y)
 	case ast.OpShiftRight:
-		x >>= min(uint64(uint32(y)), 64)
+		x >>= shiftCount(ctx, y)
 	}
 	return values.OfUint(x)
+}
+
+// shiftCount returns the distance of a shift. MySQL 5.5 uses only its low 32 bits.
+func shiftCount(ctx *eval.Context, n uint64) uint64 {
+	if n>>32 != 0 && !ctx.Session.Personality.HasRevisedFunctions() {
+		return uint64(uint32(n))
+	}
+	return n
 }
 
 func (a *Arithmetic) Print(b *strings.Builder) {
