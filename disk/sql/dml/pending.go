@@ -46,7 +46,7 @@ func (q *updateQueue) add(ctx *eval.Context, one pendingUpdate, sets []assignmen
 	for _, set := range sets {
 		q.assigned.Values = append(q.assigned.Values, one.changed.Values[set.column])
 	}
-	return q.rest.Add(0, append([]*disk.Row{one.row, &q.assigned}, one.joined...)...)
+	return q.rest.Add(append([]*disk.Row{one.row, &q.assigned}, one.joined...)...)
 }
 
 // next returns the oldest update, which is valid until the next call. At the end of the queue, the update has no row.
@@ -58,7 +58,7 @@ func (q *updateQueue) next(sets []assignment) (one pendingUpdate, err error) {
 	if q.rest == nil {
 		return one, nil
 	}
-	_, rows, err := q.rest.Next()
+	rows, err := q.rest.Next()
 	if rows == nil {
 		return one, err
 	}

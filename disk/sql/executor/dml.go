@@ -60,7 +60,7 @@ func (r *FoundRows) keep(ctx *eval.Context, rows savedRows, bytes int) error {
 	if r.rest == nil {
 		r.rest = spill.NewRowQueue(spillSpace(ctx))
 	}
-	return r.rest.Add(0, rows...)
+	return r.rest.Add(rows...)
 }
 
 // Next returns one row of each table, or nil at the end. The rows are valid until the next call.
@@ -68,7 +68,7 @@ func (r *FoundRows) Next() (rows []*disk.Row, err error) {
 	if len(r.first) > 0 {
 		rows, r.first = r.first[0], r.first[1:]
 	} else if r.rest != nil {
-		_, rows, err = r.rest.Next()
+		rows, err = r.rest.Next()
 	}
 	return rows, err
 }

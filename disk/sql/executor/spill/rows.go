@@ -20,21 +20,23 @@ type RowQueue struct {
 // rowQueueBytes limits the memory of a RowQueue. The buffer only needs to be large enough for efficient writes.
 const rowQueueBytes = 1 << 20
 
+const rowHeadBytes = 5
+
 // NewRowQueue returns an empty RowQueue.
 func NewRowQueue(space Space) *RowQueue {
 	return &RowQueue{space: space, tuples: extsort.New(extsort.Options{Memory: min(space.Memory, rowQueueBytes),
 		CreateFile: func() (extsort.File, error) { return space.createFile() }})}
 }
 
-// Add stores a number and copies of some rows, which may be nil.
-func (q *RowQueue) Add(number int, rows ...*disk.Row) error {
-	q.tuple, q.head = append(q.tuple[:0], nil), binary.BigEndian.AppendUint16(q.head[:0], uint16(number))
-	for _, row := range rows { // the first field has three bytes for each row: its form plus one, and its width
+// Add stores copies of some rows, which may be nil.
+func (q *RowQueue) Add(rows ...*disk.Row) error {
+	q.tuple, q.head = append(q.tuple[:0], nil), q.head[:0]
+	for _, row := range rows { // the first field has rowHeadBytes for each row: its form plus one, and its width
 		if row == nil {
-			q.head = append(q.head, 0, 0, 0)
+			q.head = append(q.head, make([]byte, rowHeadBytes)...)
 			continue
 		}
-		q.head = binary.BigEndian.AppendUint16(append(q.head, byte(row.Form)+1), uint16(len(row.Values)))
+		q.head = binary.BigEndian.AppendUint32(append(q.head, byte(row.Form)+1), uint32(len(row.Values)))
 		q.tuple = append(append(q.tuple, row.ID), row.Values...)
 	}
 	q.tuple[0] = q.head
@@ -44,29 +46,28 @@ func (q *RowQueue) Add(number int, rows ...*disk.Row) error {
 	return nil
 }
 
-// Next returns the number and the rows of the oldest unread entry, or no rows at the end. The rows are valid until the
-// next call.
-func (q *RowQueue) Next() (number int, rows []*disk.Row, err error) {
+// Next returns the rows of the oldest unread entry, or nil at the end. The rows are valid until the next call.
+func (q *RowQueue) Next() ([]*disk.Row, error) {
 	tuple, err := q.tuples.Next()
 	if err != nil {
-		return 0, nil, toMySQLError(q.space.Dir, err)
+		return nil, toMySQLError(q.space.Dir, err)
 	}
 	if tuple == nil {
-		return 0, nil, nil
+		return nil, nil
 	}
-	number, head, tuple := int(binary.BigEndian.Uint16(tuple[0])), tuple[0][2:], tuple[1:]
-	if n := len(head) / 3; len(q.rows) != n {
+	head, tuple := tuple[0], tuple[1:]
+	if n := len(head) / rowHeadBytes; len(q.rows) != n {
 		q.memory, q.rows = make([]disk.Row, n), make([]*disk.Row, n)
 	}
 	for i := range q.rows {
-		if q.rows[i] = nil; head[3*i] == 0 {
+		if q.rows[i] = nil; head[rowHeadBytes*i] == 0 {
 			continue
 		}
-		end := 1 + int(binary.BigEndian.Uint16(head[3*i+1:]))
-		q.memory[i] = disk.Row{Form: disk.Form(head[3*i] - 1), ID: tuple[0], Values: tuple[1:end:end]}
+		end := 1 + int(binary.BigEndian.Uint32(head[rowHeadBytes*i+1:]))
+		q.memory[i] = disk.Row{Form: disk.Form(head[rowHeadBytes*i] - 1), ID: tuple[0], Values: tuple[1:end:end]}
 		q.rows[i], tuple = &q.memory[i], tuple[end:]
 	}
-	return number, q.rows, nil
+	return q.rows, nil
 }
 
 // Close releases the file. q may be nil.

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
@@ -131,5 +132,18 @@ func TestHashTable(t *testing.T) {
 			}
 		}
 		table.Close()
+	}
+}
+
+// TestWideQueuedRow stores the values of an UPDATE with the most assignments that the parser allows.
+func TestWideQueuedRow(t *testing.T) {
+	q := NewRowQueue(Space{Dir: t.TempDir(), Memory: 1 << 20})
+	defer q.Close()
+	if err := q.Add(&disk.Row{Values: make([][]byte, 1<<16)}, nil, &disk.Row{Values: [][]byte{[]byte("last")}}); err != nil {
+		t.Fatal(err)
+	}
+	rows, err := q.Next()
+	if err != nil || len(rows) != 3 || len(rows[0].Values) != 1<<16 || rows[1] != nil || string(rows[2].Values[0]) != "last" {
+		t.Errorf("the rows have changed; error %v", err)
 	}
 }
