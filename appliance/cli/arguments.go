@@ -81,6 +81,9 @@ func noArguments(example func(c *cobra.Command) string) cobra.PositionalArgs {
 		if err := switchValue(args, example(c)); err != nil {
 			return err
 		}
+		if strings.Contains(args[0], "://") { // it may contain a password
+			return fmt.Errorf("%s takes only flags, and a URL is not a flag", c.Name())
+		}
 		return fmt.Errorf("%s takes only flags, and %q is not a flag", c.Name(), args[0])
 	}
 }

@@ -132,6 +132,7 @@ func TestImportFails(t *testing.T) {
 	check(64, "--rate must be 0 or more", "--from", "a", "--rate", "-1")
 	check(64, "--to: an address is required", "--from", "a", "--to", "")
 	check(64, "panda: import takes only flags, and \"b\" is not a flag", "--from", "a", "b")
+	check(64, "panda: import takes only flags, and a URL is not a flag", "redis://:secret@a")
 }
 
 // TestImportInterrupted checks an import whose context is canceled, as by Ctrl-C.

@@ -198,9 +198,7 @@ func (s *Session) processListEntry() infoschema.Process {
 	if len(s.processInfo.query) > 0 {
 		p.Command, p.Info = s.command, strings.ToValidUTF8(strings.TrimRight(string(s.processInfo.query), "; \t\r\n"), "?")
 		p.State = cmp.Or(s.locks.manager.WaitState(&s.locks.owner), s.processInfo.waitState, infoschema.ProcessState(p.Info))
-		if release := s.server.Personality(); release.HidesPasswords() {
-			p.Info = parser.HidePasswords(p.Info, &parser.Options{Charset: utf8ID, Personality: release})
-		}
+		p.Info = s.server.withoutPasswords(p.Info)
 		if s.command == dumpCommand {
 			p.Info = ""
 		}
@@ -212,6 +210,14 @@ func (s *Session) processListEntry() infoschema.Process {
 		r.describeSlaveThread(&p)
 	}
 	return p
+}
+
+// withoutPasswords returns a statement as other sessions may see it.
+func (s *Server) withoutPasswords(text string) string {
+	if release := s.Personality(); release.HidesPasswords() {
+		return parser.HidePasswords(text, &parser.Options{Charset: utf8ID, Personality: release})
+	}
+	return text
 }
 
 // setWaitState sets the state that SHOW PROCESSLIST shows while a function waits. An empty string ends the wait.

@@ -35,3 +35,18 @@ func TestCatalogLooksUpOneTable(t *testing.T) {
 		}
 	}
 }
+
+func TestMonitorsHidePasswords(t *testing.T) {
+	g := newHouse84(t).guest("test")
+	g.run("CREATE TABLE t (a INT)", "")
+	g.run("SET profiling = 1", "")
+	g.run("BEGIN", "")
+	g.run("INSERT INTO t VALUES (1)", "")
+	const query = "SELECT trx_query FROM information_schema.INNODB_TRX WHERE trx_state <> 'SET PASSWORD = \"sesame\"'"
+	g.run(query, "trx_state <> <secret>")
+	g.run("SHOW PROFILES", "trx_state <> <secret>")
+	g.run("SET PASSWORD FOR nobody = '"+strings.Repeat("sesame", 100)+"'", "ERROR") // longer than a profile's text
+	if have := sqltest.Run(g.Session, "SHOW PROFILES"); strings.Contains(have, "sesame") || !strings.Contains(have, "nobody = <secret>") {
+		t.Errorf("SHOW PROFILES:\n%s", have)
+	}
+}

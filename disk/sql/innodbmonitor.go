@@ -20,7 +20,8 @@ func (s txnHost) DescribeClient() disk.ClientState {
 	s.session.processInfo.Lock()
 	defer s.session.processInfo.Unlock()
 	text := s.session.processInfo.query[:min(len(s.session.processInfo.query), statementBytesShown)]
-	return disk.ClientState{User: s.session.client.User, Host: s.session.client.Host, Statement: strings.ToValidUTF8(string(text), "?")}
+	statement := s.session.server.withoutPasswords(strings.ToValidUTF8(string(text), "?"))
+	return disk.ClientState{User: s.session.client.User, Host: s.session.client.Host, Statement: statement}
 }
 
 // publishTransaction makes a new transaction visible to the monitoring queries of other sessions.

@@ -255,7 +255,7 @@ func (s *Session) runStatement(statement ast.Statement, text []byte, parameters 
 	defer s.stmt.publishCounters(s.counters)
 	defer s.setProcessInfo(nil)
 	if s.variables.Profiling && !properties.Has(ast.NotProfiled) {
-		s.profiles.Begin(text)
+		s.profiles.Begin(text, s.WithoutPasswords)
 		defer func() {
 			s.profiles.EndStage("cleaning up")
 			s.profiles.End(s.variables.ProfilingHistorySize, s.variables.Profiling)

@@ -39,9 +39,9 @@ const profileTextMax = 300 // bytes of a statement that MySQL stores
 // MarkReceived records the time at which a statement arrived.
 func (p *Profiler) MarkReceived() { p.since = time.Now() }
 
-// Begin starts the profile of a statement.
-func (p *Profiler) Begin(text []byte) {
-	p.current = &Profile{ID: p.lastID + 1, Text: strings.ToValidUTF8(string(text[:min(len(text), profileTextMax)]), "")}
+// Begin starts the profile of a statement. `hide` removes the passwords from its text.
+func (p *Profiler) Begin(text []byte, hide func(string) string) {
+	p.current = &Profile{ID: p.lastID + 1, Text: strings.ToValidUTF8(hide(string(text[:min(len(text), profileTextMax)])), "")}
 }
 
 // EndStage records the time since the previous stage under the given name.
