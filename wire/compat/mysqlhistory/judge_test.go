@@ -24,6 +24,7 @@ const (
 	partialWork   verdict = "a blocked statement has made changes that cannot be rolled back"
 	stuck         verdict = "locks of different kinds block each other"
 	otherLocks    verdict = "NOWAIT or SKIP LOCKED shows a harmless difference in the locks"
+	earlySnapshot verdict = "a trigger begins the snapshot before its statement waits"
 	mysqlVaries   verdict = "MySQL varies"
 
 	otherResult verdict = "A RESULT DIFFERS"
@@ -115,12 +116,12 @@ func (c *comparison) judge(steps schedule) (verdict, *play) {
 	return v, p
 }
 
-// refusedMidway reports whether the last step has ended a non-atomic statement with tableInUse only on MySQL. Panda
-// continues such a statement, so it may leave more changes even if it fails later.
+// refusedMidway reports whether the last step has ended a non-atomic statement with tableInUse on MySQL. Panda may
+// continue such a statement, and leave more changes even if it fails later with the same error.
 func (c *comparison) refusedMidway(p *play) bool {
 	last := len(p.steps) - 1
 	for session, want := range p.outcomes[0][last] {
-		if want != tableInUse || p.outcomes[1][last][session] == tableInUse {
+		if want != tableInUse {
 			continue
 		}
 		begun := last
@@ -273,7 +274,7 @@ func (c *comparison) judgeDifference(p *play, want, have outcome) verdict {
 	case want[session] != waits && session != p.steps[len(p.steps)-1].session && p.isWeak(session):
 		return c.judgeWeakWaiter(p, session, have[session])
 	case want[session] != waits:
-		return otherResult
+		return c.judgeOtherResult(p, session, have[session])
 	case c.stages[0].busyCount() > 1:
 		return race
 	}
@@ -316,6 +317,44 @@ func (c *comparison) judgeWeakWaiter(p *play, session int, have string) verdict 
 		return otherResult
 	}
 	return v
+}
+
+// judgeOtherResult excuses one kind of different result: a plain read in a transaction whose write has waited on both
+// servers, in a table with a trigger for that write. MySQL also locks the row behind a range, so it can wait at an earlier
+// row than panda, where the trigger's reads have begun the snapshot by then. MySQL must give panda's result if its
+// snapshot begins just before that write.
+func (c *comparison) judgeOtherResult(p *play, session int, have string) verdict {
+	last := len(p.steps) - 1
+	if p.steps[last].session != session || locksItsReads(p.steps[last].text) {
+		return otherResult
+	}
+	for i := transactionStarts(p.steps)[session]; i < last; i++ {
+		if s := p.steps[i]; s.session != session || p.outcomes[1][i][session] != waits || !c.firesTrigger(s.text) {
+			continue
+		}
+		reads := step{session, "select count(*) from t0, t1, t2, t3"}
+		again := &play{}
+		c.finish(p)
+		c.stages.both(func(_ int, g *stage) { c.reset(g) })
+		defer c.finish(again)
+		var want outcome
+		for _, s := range slices.Concat(p.steps[:i], schedule{reads}, p.steps[i:last+1]) {
+			want, _ = again.add(c.stages, s)
+		}
+		if want[session] == have {
+			return earlySnapshot
+		}
+		break
+	}
+	return otherResult
+}
+
+var singleTableWrite = regexp.MustCompile(`^(update|delete) (?:from )?v?t(\d)`)
+
+// firesTrigger reports whether a statement updates or deletes in a table that has a trigger for that event.
+func (c *comparison) firesTrigger(statement string) bool {
+	m := singleTableWrite.FindStringSubmatch(statement)
+	return m != nil && slices.Contains(c.schema.tables[number([]byte(m[2]))].triggers, m[1])
 }
 
 var mayInsert = regexp.MustCompile(`^(insert|replace|call)`)
