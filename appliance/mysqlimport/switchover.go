@@ -33,18 +33,13 @@ func (im *importer) switchOver(ctx context.Context, s *state) error {
 	if err != nil {
 		return err
 	}
-	if im.config.Pause > 0 {
-		at, err = im.settleLocked(ctx, s, source, 2*max(im.config.Pause, lockedComparisonMax))
-	} else {
-		err = im.settleIdle(ctx, s, source, at)
+	if im.config.Pause == 0 {
+		if err := im.settleIdle(ctx, s, source, at); err != nil {
+			return err
+		}
+		return im.endReplicationAt(at, source)
 	}
-	if err != nil {
-		return err
-	}
-	if err := im.checkGTIDsApplied(source); err != nil {
-		return err
-	}
-	if err := im.endReplication(at, source); err != nil || im.config.Pause == 0 {
+	if err := im.switchLocked(ctx, s, source, 2*max(im.config.Pause, lockedComparisonMax)); err != nil {
 		return err
 	}
 	im.progress.begin(Pausing, 0)
@@ -53,21 +48,38 @@ func (im *importer) switchOver(ctx context.Context, s *state) error {
 	return nil
 }
 
-// settleLocked blocks the source's writers, and returns when the target has the source's data. After the limit, it closes
-// both connections, which releases the writers even if the target does not answer.
-func (im *importer) settleLocked(ctx context.Context, s *state, source *server, limit time.Duration) (at Position, err error) {
+// switchLocked blocks the source's writers, and ends replication when the target has the source's data. After the limit,
+// it closes both connections, which releases the writers even if the target does not answer.
+func (im *importer) switchLocked(ctx context.Context, s *state, source *server, limit time.Duration) error {
 	if err := source.lockGlobally(); err != nil {
-		return at, err
+		return err
 	}
 	watchdog := time.AfterFunc(limit, func() {
 		source.socket.Close()
 		im.target.socket.Close()
 	})
-	defer func() {
-		if !watchdog.Stop() {
-			err = fmt.Errorf("%s: the source's writers were blocked for %s, and the target has not caught up; see SHOW PROCESSLIST on the target", noSwitchOver, limit)
-		}
-	}()
+	outcome := noSwitchOver
+	at, err := im.settleLocked(ctx, s, source)
+	if err == nil {
+		outcome = "the target may have stopped following, and the source takes writes again; keep the clients on the source"
+		err = im.endReplicationAt(at, source)
+	}
+	if !watchdog.Stop() {
+		return fmt.Errorf("the source's writers were blocked for %s without a result; see SHOW PROCESSLIST on the target: %s", limit, outcome)
+	}
+	return err
+}
+
+// endReplicationAt ends replication if the target lacks none of the source's transactions.
+func (im *importer) endReplicationAt(at Position, source *server) error {
+	if err := im.checkGTIDsApplied(source); err != nil {
+		return err
+	}
+	return im.endReplication(at, source)
+}
+
+// settleLocked returns when the target has the data of the locked source.
+func (im *importer) settleLocked(ctx context.Context, s *state, source *server) (at Position, err error) {
 	if at, err = im.catchUp(ctx, source); err != nil {
 		return at, err
 	}

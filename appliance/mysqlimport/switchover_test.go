@@ -162,7 +162,7 @@ func TestStalledTargetReleasesTheWriters(t *testing.T) {
 	defer source.close()
 	defer target.close()
 	im := &importer{target: target}
-	if _, err := im.settleLocked(t.Context(), nil, source, time.Millisecond); err == nil || !strings.Contains(err.Error(), "has not caught up") {
+	if err := im.switchLocked(t.Context(), nil, source, time.Millisecond); err == nil || !strings.Contains(err.Error(), noSwitchOver) {
 		t.Fatalf("got %v", err)
 	}
 	p.source.Must("SET lock_wait_timeout = 60; INSERT shop.t VALUES (2)")
