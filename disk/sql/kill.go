@@ -24,7 +24,8 @@ func (s *Server) Interrupt() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, session := range s.sessions {
-		if session.client.replicator == nil { // a slave stops between two event groups
+		// A slave stops between two event groups. An internal session writes system tables, which cannot be rolled back.
+		if session.client.replicator == nil && !session.client.internal {
 			session.Interrupt()
 		}
 	}
@@ -64,7 +65,7 @@ func (s *Session) execKill(q *ast.Kill, parameters []values.Value) error {
 	s.server.mu.Lock()
 	other := s.server.sessions[id]
 	s.server.mu.Unlock()
-	if other == nil {
+	if other == nil || id == 0 { // internal sessions have no ID
 		return errno.New(errno.NoSuchThread, id)
 	}
 	if !k.MayEnd(other.client) {

@@ -138,4 +138,18 @@ func TestKillStopsTheWritePhase(t *testing.T) {
 		hooked.onBegin = func() {}
 		expectAnswers(t, s, "SELECT * FROM t", "ok 1|0; 2|0")
 	}
+
+	t.Log("a shutdown spares the server's own statements")
+	hooked.onBegin = server.Interrupt
+	if err := server.RunInternal("UPDATE k.t SET b = 0"); err != nil {
+		t.Error(err)
+	}
+	hooked.onBegin = func() {}
+
+	t.Log("writes that cannot be rolled back run to their end")
+	expectAnswers(t, s, "ALTER TABLE t ENGINE=MyISAM", "ok")
+	hooked.onBegin = s.Interrupt
+	expectAnswers(t, s, "REPLACE INTO t VALUES (1, 1), (3, 1)", "ok")
+	hooked.onBegin = func() {}
+	expectAnswers(t, s, "SELECT * FROM t ORDER BY a", "ok 1|1; 2|0; 3|1")
 }

@@ -207,6 +207,9 @@ func (d *Delete) tableOrder() (order []int, err error) {
 }
 
 func (d *Delete) deleteRow(w *Writer, row *disk.Row) error {
+	if err := w.checkKilled(); err != nil {
+		return err
+	}
 	deleted, err := w.deleteRow(row)
 	if deleted {
 		d.Deleted++
@@ -224,9 +227,6 @@ func (d *Delete) deleteRow(w *Writer, row *disk.Row) error {
 // deleteRow deletes a row and fires its triggers. The result `deleted` is false if the statement has removed the row
 // already, through a cascade or under another alias.
 func (w *Writer) deleteRow(row *disk.Row) (deleted bool, err error) {
-	if err = w.checkKilled(); err != nil {
-		return false, err
-	}
 	if row, err = w.reread(row); row == nil {
 		return false, err
 	}

@@ -26,5 +26,5 @@
 //  2. Changing a row never causes the statement to find that row again.
 //  3. A write starts from the row's current version, because a cascade may have changed the row since the statement
 //     found it.
-//  4. A killed statement stops before its next row, and never between the steps of one row, as in REPLACE.
+//  4. A killed statement never stops between the steps of one row, such as the deletions and the insertion of a REPLACE.
 package dml

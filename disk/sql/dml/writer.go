@@ -480,8 +480,10 @@ func (w *Writer) rereadAfterProgram(row *disk.Row, changed [][]byte) (*disk.Row,
 }
 
 // checkKilled runs before each row's change, because many statements write after their scan has ended, or have no scan.
+// In a table without transactions, only LOAD DATA and a copy stop here. A partial statement cannot be rolled back there, and
+// would stop the slaves.
 func (w *Writer) checkKilled() error {
-	if w.ctx.IsKilled() {
+	if (w.transactional || w.loading || w.copying) && w.ctx.IsKilled() {
 		return disk.ErrKilled
 	}
 	return nil
