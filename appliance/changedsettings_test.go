@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/pandabeardb/panda/internal/ports"
+	"github.com/pandabeardb/panda/internal/testenv"
 )
 
 // storeLarge stores items of 10 KB.
@@ -132,25 +133,17 @@ func TestFunctionsSurviveRunWithoutRedis(t *testing.T) {
 	}
 }
 
-func TestMemberWithoutClusterListenWarns(t *testing.T) {
+func TestOnlyMemberStartsWithoutClusterListen(t *testing.T) {
 	folder := t.TempDir()
-	warns := func() bool {
-		var log logBuffer
-		n := startKept(t, folder, slog.New(slog.NewTextHandler(&log, nil)))
-		defer stop(t, n)
-		n.logStart()
-		return log.has("cluster.listen is not set")
+	n := startKept(t, folder, silent, "cluster.listen", ports.Address(t), "cluster.dir", filepath.Join(folder, clusterFolder))
+	if err := n.member.Init(1); err != nil {
+		t.Fatal(err)
 	}
-	for _, isMember := range []bool{false, true} {
-		n := startKept(t, folder, silent, "cluster.listen", ports.Address(t), "cluster.dir", filepath.Join(folder, clusterFolder))
-		if isMember {
-			if err := n.member.Init(1); err != nil {
-				t.Fatal(err)
-			}
-		}
-		stop(t, n)
-		if got := warns(); got != isMember {
-			t.Errorf("a member: %v, warned: %v", isMember, got)
-		}
-	}
+	c := n.config
+	c.Cluster.Listen = ""
+	defer stop(t, n)
+	testenv.Await(t, "a stored state that allows the start", func() bool {
+		dir, err := checkUnusedMembership(&c)
+		return dir == "" && err == nil
+	})
 }

@@ -202,8 +202,8 @@ func (n *Node) listenNodes() error {
 func (n *Node) openReplica(m *member.Node) func(*topology.State) func() {
 	p := &n.clusterPart
 	env := replica.Env{
-		Store: n.store, Stream: n.effects, Loops: n.config.Loops, Router: &m.Router, Self: m.Self, Generation: m.Generation(), HasLog: n.dataOwner() != nil,
-		Dial: func(ctx context.Context, id route.NodeID) (net.Conn, error) { return dialMember(ctx, m, id) }, WaitTurns: p.turns.ended, WaitWoken: p.turns.woken, Wake: n.wakeWaiting, WakeLoop: n.net.Wake, ReportSynced: n.reportSynced, ReportStale: m.ReportStale, Log: n.log,
+		Store: n.store, Stream: n.effects, Loops: n.config.Loops, Router: &m.Router, Self: m.Self, Generation: m.Generation(), HasLog: n.keyspace != nil && n.keyspace.Logs(),
+		Dial: func(ctx context.Context, id route.NodeID) (net.Conn, error) { return dialMember(ctx, m, id) }, WaitTurns: p.turns.ended, WaitWoken: p.turns.woken, Wake: n.wakeWaiting, WakeLoop: n.net.Wake, ReportSynced: n.reportSynced, ReportStale: m.ReportStale, Yield: m.Yield, Log: n.log,
 	}
 	env.Redeliver, env.MinCopies, env.RefuseWrites = n.redeliver, n.config.Cluster.MinCopies, n.refuseWrites
 	env.NeedsCluster = n.needsCluster()
@@ -345,13 +345,13 @@ func (n *Node) resign() {
 	m.AwaitPropagation(ctx)
 }
 
-// dataOwner returns member.Config.DataOwner, or nil if the node has no log.
+// dataOwner returns member.Config.DataOwner, or nil if the node does not persist its keys.
 func (n *Node) dataOwner() *member.DataOwner {
 	k := n.keyspace
-	if k == nil || !k.Logs() {
+	if k == nil {
 		return nil
 	}
-	return &member.DataOwner{AtStart: string(k.State(memberState)), Set: func(name string) { k.SetState(memberState, []byte(name)) }}
+	return &member.DataOwner{HasLog: k.Logs(), AtStart: string(k.State(memberState)), Set: func(name string) { k.SetState(memberState, []byte(name)) }}
 }
 
 // memberState is the persisted state that names the membership to which the data directory belongs.

@@ -99,13 +99,27 @@ func (n *Node) warnUnusedFolder() {
 	}
 }
 
-// warnUnusedMembership logs a warning if a cluster's member serves its data folder without cluster.listen.
-func (n *Node) warnUnusedMembership() {
-	c := &n.config
-	if dir := cmp.Or(c.Cluster.Dir, filepath.Join(c.Persist.Folder, clusterFolder)); c.Persist.On() && c.Cluster.Listen == "" && member.HasMembership(dir) {
-		n.log.Warn("the data folder belongs to a member of a cluster, but cluster.listen is not set: this node serves only its own copies of keys, "+
-			"which may be outdated, and the cluster may discard its writes when it returns", "cluster_dir", dir)
+// checkUnusedMembership returns the cluster directory if a cluster's member is to serve its data folder without
+// cluster.listen, and otherwise "". It returns an error unless member.CheckAlone allows that.
+func checkUnusedMembership(c *config.Config) (dir string, err error) {
+	if !c.Persist.On() || c.Cluster.Listen != "" {
+		return "", nil
 	}
+	dir = cmp.Or(c.Cluster.Dir, filepath.Join(c.Persist.Folder, clusterFolder))
+	if hasOthers, err := member.CheckAlone(dir); !hasOthers || err != nil {
+		return "", err
+	}
+	return dir, nil
+}
+
+// recordUnusedMembership takes the result of checkUnusedMembership. It must be called before the node serves clients.
+func (n *Node) recordUnusedMembership(dir string) error {
+	if dir == "" {
+		return nil
+	}
+	n.log.Warn("the data folder belongs to a member of a cluster, but cluster.listen is not set: this node serves only its own copies of keys, "+
+		"which may be outdated, and can return to the cluster only by giving up its writes", "cluster_dir", dir)
+	return member.RecordAlone(dir)
 }
 
 // giveDataFolder creates a missing data folder for the user that the process is about to become, because that user may

@@ -201,6 +201,10 @@ func startNode(c config.Config, log *slog.Logger, level *slog.LevelVar, l *launc
 			return nil, err
 		}
 	}
+	membership, err := checkUnusedMembership(&c)
+	if err != nil {
+		return nil, err
+	}
 	ctx, cancel := context.WithTimeout(context.Background(), startTimeout)
 	defer cancel()
 	newMySQL := takeNewMySQL(&c, l)
@@ -216,7 +220,9 @@ func startNode(c config.Config, log *slog.Logger, level *slog.LevelVar, l *launc
 			return nil, errors.Join(errAbandoned, node.abandon())
 		}
 	}
-	err = node.Start()
+	if err = node.recordUnusedMembership(membership); err == nil {
+		err = node.Start()
+	}
 	if err == nil && newMySQL.DataDir != "" {
 		l.manager.notify("STATUS=serving memcache, creating MySQL's data directory")
 		err = node.openMySQL(&newMySQL)
@@ -234,7 +240,6 @@ func (n *Node) logStart() {
 	c := &n.config
 	warnMemory(n.log, c.Memcache.Settings.MaxBytes, memoryBounds())
 	n.warnUnusedFolder()
-	n.warnUnusedMembership()
 	carried, _ := config.FinalCarried() // ReadCarried or openMySQL has already reported any error
 	if names := carried.Names(); names != nil {
 		n.log.Info("changes that were made at run time override the configuration until a restart", "changes", strings.Join(names, ", "))

@@ -1,8 +1,6 @@
 package member
 
 import (
-	"fmt"
-	"os"
 	"path/filepath"
 
 	"github.com/pandabeardb/panda/cluster/topology"
@@ -13,11 +11,8 @@ func CheckFiles(dir string) error {
 	if self, err := readIdentity(dir); err != nil || self == nil {
 		return err
 	}
-	name := filepath.Join(dir, stateFile)
-	if b, err := os.ReadFile(name); err == nil {
-		if err := new(topology.State).UnmarshalBinary(b); err != nil {
-			return fmt.Errorf("%s: %w", name, err)
-		}
+	if _, err := readState(dir); err != nil {
+		return err
 	}
 	return topology.CheckLog(filepath.Join(dir, logFile))
 }

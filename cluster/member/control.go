@@ -81,7 +81,7 @@ func listenControl(n *Node) (*control, error) {
 			GetConfigForClient: n.controlTLS,
 		})
 	}
-	c.client.Transport = &http.Transport{DialContext: func(ctx context.Context, _, address string) (net.Conn, error) { return n.dial(ctx, address) }}
+	c.client.Transport = n.transport()
 	mux := http.NewServeMux()
 	mux.HandleFunc("POST /raft", c.authenticate(c.serveRaft))
 	mux.HandleFunc("POST /gossip", c.authenticate(c.serveGossip))
@@ -102,6 +102,11 @@ func listenControl(n *Node) (*control, error) {
 	}
 	c.serving.Go(func() { _ = c.server.Serve(c.listen) }) // ends with Close
 	return c, nil
+}
+
+// transport returns a transport for requests to control ports.
+func (n *Node) transport() *http.Transport {
+	return &http.Transport{DialContext: func(ctx context.Context, _, address string) (net.Conn, error) { return n.dial(ctx, address) }}
 }
 
 func (c *control) close() {
@@ -147,7 +152,10 @@ func (c *control) authenticate(next http.HandlerFunc) http.HandlerFunc {
 			http.Error(w, "this node does not know yet that the sender has joined", http.StatusServiceUnavailable)
 		case s.Member(id) == nil:
 			http.Error(w, errRemoved.Error(), http.StatusGone)
+		case parseStarts(r.Header.Get(headerStarts)).lacks(s.Member(id)):
+			http.Error(w, errOutdated.Error(), http.StatusPreconditionFailed)
 		default:
+			w.Header().Set(headerNode, fmt.Sprint(c.node.Self()))
 			r.Body = http.MaxBytesReader(w, r.Body, requestMax)
 			next(w, r)
 		}
@@ -169,6 +177,9 @@ func (c *control) sign(h http.Header) {
 		h.Set("Authorization", "Bearer "+hex.EncodeToString(deriveSecret(s.Keys[0], purposeControl)))
 		h.Set(headerNode, fmt.Sprint(c.node.Self(), " ", s.Epoch))
 	}
+	if self := c.node.self.Load(); self != nil {
+		h.Set(headerStarts, self.starts.String())
+	}
 }
 
 // call sends a request to a member's control port and returns the body of its reply.
@@ -180,12 +191,20 @@ func (c *control) call(ctx context.Context, method, address, path string, body [
 func (c *control) callWithTimeout(ctx context.Context, most time.Duration, method, address, path string, body []byte) (reply []byte, err error) {
 	ctx, cancel := context.WithTimeout(ctx, most)
 	defer cancel()
+	if reply, err = readReply(c.request(ctx, method, address, path, body)); errors.Is(err, errOutdated) {
+		c.node.stopOutdated()
+	}
+	return reply, err
+}
+
+// request sends a signed request to the control port of the node with a link address.
+func (c *control) request(ctx context.Context, method, address, path string, body []byte) (*http.Response, error) {
 	r, err := http.NewRequestWithContext(ctx, method, "http://"+controlAddress(address)+path, bytes.NewReader(body))
 	if err != nil {
 		return nil, err
 	}
 	c.sign(r.Header)
-	return readReply(c.client.Do(r))
+	return c.client.Do(r)
 }
 
 // readReply reads a reply. An error status becomes an error with the body as its message.
@@ -208,6 +227,8 @@ func readReply(r *http.Response, err error) ([]byte, error) {
 		return nil, topology.ErrNotVoter
 	case r.StatusCode == http.StatusGone:
 		return nil, errRemoved
+	case r.StatusCode == http.StatusPreconditionFailed && strings.TrimSpace(string(b)) == errOutdated.Error():
+		return nil, errOutdated
 	case r.StatusCode >= http.StatusBadRequest:
 		return nil, errors.New(strings.TrimSpace(string(b)))
 	}
@@ -259,7 +280,7 @@ func (c *control) sendBatches(to route.NodeID, queue chan raftMessage) {
 		}
 		err := errors.New("no member")
 		if m := c.node.State().Member(to); m != nil {
-			_, err = c.call(ctx, http.MethodPost, m.Address, "/raft", body)
+			_, err = c.call(ctx, http.MethodPost, c.node.currentAddress(m), "/raft", body)
 		}
 		for _, p := range load {
 			p.sent(err == nil)

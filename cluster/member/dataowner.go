@@ -11,12 +11,23 @@ import (
 type DataOwner struct {
 	AtStart string // the name when the process started
 	Set     func(name string)
+	HasLog  bool // otherwise the directory has only snapshots
 }
+
+// hasLog may be called on nil.
+func (o *DataOwner) hasLog() bool { return o != nil && o.HasLog }
 
 // SalvagedData replaces the name in a data directory that has lost changes through damage.
 const SalvagedData = "salvaged"
 
-func (i *identity) dataName() string { return fmt.Sprint(i.Cluster, "/", i.ID) }
+// nameFor returns the name for a membership. A snapshot has another one, so that it does not count as complete if the
+// next process keeps a log.
+func (o *DataOwner) nameFor(i *identity) string {
+	if o.HasLog {
+		return fmt.Sprint(i.Cluster, "/", i.ID)
+	}
+	return fmt.Sprint(i.Cluster, "/", i.ID, "/snapshot")
+}
 
 // claimData stores the membership's name when the voters have registered this process. If it were stored earlier, and the
 // process ended unregistered, the next one would report an empty or salvaged directory as intact. stateMu is held.
@@ -30,15 +41,22 @@ func (n *Node) claimData(old, s *topology.State) {
 		return m != nil && m.Generation == n.generation
 	}
 	if isRegistered(s) && !isRegistered(old) {
-		n.config.DataOwner.Set(self.dataName())
+		n.config.DataOwner.Set(n.config.DataOwner.nameFor(self))
 	}
 }
 
 // describeReturn returns the report with which this process registers after a restart.
 func (n *Node) describeReturn(self *identity) returnRequest {
-	r := returnRequest{Member: topology.Member{ID: self.ID, Generation: n.generation}, Empty: n.config.Empty}
-	if o := n.config.DataOwner; o != nil {
-		r.Keeps, r.Salvaged = o.AtStart == self.dataName(), o.AtStart == SalvagedData && !r.Empty
+	r := returnRequest{Member: topology.Member{ID: self.ID, Generation: n.generation, Address: n.config.Address}, Empty: n.config.Empty}
+	o := n.config.DataOwner
+	if o == nil {
+		return r
+	}
+	isNamed, isSalvaged := o.AtStart == o.nameFor(self), o.AtStart == SalvagedData && !r.Empty
+	if o.HasLog {
+		r.Keeps, r.Salvaged = isNamed, isSalvaged
+	} else { // the snapshots of 1.0.0-rc1 have no name
+		r.Snapshots, r.SalvagedSnapshot = isNamed || !r.Empty && !isSalvaged, isSalvaged
 	}
 	return r
 }

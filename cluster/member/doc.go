@@ -32,11 +32,14 @@
 //     Without TLS, as between loopback addresses, the key alone suffices.
 //  2. A token is valid once, and for an hour.
 //  3. A node's state never returns to an earlier epoch.
+//  4. A process takes no part in the cluster once it is known that another copy of its directory was registered after
+//     the two diverged (starts.go).
 //
 // # Files
 //
 // node.json holds the node's ID, certificate and key (identity.go). topology.db is the Raft log. The file named state
-// holds the newest known state, which a non-voter needs. Only the files' owner can read them.
+// holds the newest known state, which a non-voter needs. The file named starts lists the latest processes (starts.go),
+// and served-alone marks a member that has run as a single server (alone.go). Only the files' owner can read them.
 //
 // # Files of a node
 //

@@ -45,6 +45,8 @@ type identity struct {
 	Key         []byte       `json:"key"` // the certificate's private key, in PKCS #8
 	CA          []byte       `json:"ca"`
 	Generation  int64        `json:"generation,omitempty"` // generation of the node's most recent process
+
+	starts startList // includes this process; stored in a file of its own
 }
 
 // readIdentity reads the identity stored in a directory. It returns nil if the node is in no cluster.
@@ -64,12 +66,6 @@ func readIdentity(dir string) (*identity, error) {
 		return nil, fmt.Errorf("%s: %w", filepath.Join(dir, identityFile), err)
 	}
 	return i, nil
-}
-
-// HasMembership reports whether a directory holds the identity of a cluster's member.
-func HasMembership(dir string) bool {
-	i, _ := readIdentity(dir) // Open reports a damaged file
-	return i != nil
 }
 
 func (i *identity) write(dir string) error {

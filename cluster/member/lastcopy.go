@@ -15,7 +15,7 @@ import (
 func (n *Node) WouldLoseLastCopy(ctx context.Context) bool {
 	s, peers := n.State(), n.Peers()
 	self := s.Member(n.Self())
-	if self == nil || n.config.DataOwner != nil || s.Table == nil || s.Target == nil {
+	if self == nil || n.config.DataOwner.hasLog() || s.Table == nil || s.Target == nil {
 		return false
 	}
 	hasData := map[route.NodeID]bool{}

@@ -114,6 +114,9 @@ func (n *Node) reconcileMembers() {
 				markRefusing(s, m.ID, generation)
 			}
 			if p := peers[int(m.ID)]; !refused && !n.isAwaitingGossip(&m, p) {
+				if p.Alive && p.State.Generation > m.Generation && p.State.Address != m.Address {
+					continue // the process has moved, and registers itself together with its address
+				}
 				reconcileMember(s, m, p.Alive || m.ID == n.Self(), p.State.Generation, n.downtime(m.ID), released[m.ID], vanished)
 			}
 		}
@@ -172,7 +175,7 @@ func reconcileMember(s *topology.State, m topology.Member, alive bool, generatio
 	case !alive && silence > lostAfter && m.Phase == topology.Serving:
 		s.MarkLost(m.ID)
 	case alive && generation != 0 && generation < m.Generation: // the registered process has not appeared in gossip yet
-	case alive && generation > m.Generation && (m.Keeps || s.HasSurvivor(m.ID, vanished)): // the node registers itself and reports what data it has
+	case alive && generation > m.Generation && (m.Keeps || m.Snapshots || s.HasSurvivor(m.ID, vanished)): // the node registers itself and reports what data it has
 	case alive && (m.Down || generation > m.Generation):
 		rejoin(s, m.ID, generation, generation == m.Generation, vanished)
 	case hasDrained(s, &m) && !slices.Contains(s.Voters, m.ID) && (released || m.Down):

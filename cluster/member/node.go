@@ -56,7 +56,7 @@ type Config struct {
 	Serves      func() bool                                      // reports whether this node executes the requests of a single-owner cluster; may be nil
 	Lost        func() int64                                     // counts the changes received from nodes that no longer owned their slots
 	Evicted     func() bool                                      // reports whether this node has evicted keys on its own, as a replica of a single owner; may be nil
-	DataOwner   *DataOwner                                       // nil if the data directory stores no replicas
+	DataOwner   *DataOwner                                       // nil if the node does not persist its keys
 	Left        func(id route.NodeID)                            // called when a node has left, died or changed its address, which means that its pending replies will never arrive
 	LedShards   func() string                                    // the MySQL shards that this node leads, for gossip; may be nil
 	MySQLStatus func(context.Context) any                        // the state of the shards, for operators; may be nil
@@ -147,10 +147,9 @@ func Open(c Config) (*Node, error) {
 		return nil, err
 	}
 	self, err := readIdentity(c.Dir)
+	var known *topology.State
 	if err == nil && self != nil {
-		n.generation = max(n.generation, self.Generation+1) // the clock may have been set back
-		self.Generation = n.generation
-		err = self.write(c.Dir)
+		known, err = n.resume(self)
 	}
 	if err != nil {
 		return nil, err
@@ -167,7 +166,7 @@ func Open(c Config) (*Node, error) {
 		return nil, err
 	}
 	if self != nil {
-		if err := n.start(self, nil, nil); err != nil {
+		if err := n.start(self, nil, known); err != nil {
 			n.control.close()
 			return nil, err
 		}
@@ -185,12 +184,6 @@ func Open(c Config) (*Node, error) {
 // start begins this node's participation in a cluster. The caller passes either the initial state of a new cluster
 // (first), or the last known state of an existing cluster (known).
 func (n *Node) start(self *identity, first, known *topology.State) error {
-	if b, err := os.ReadFile(filepath.Join(n.config.Dir, stateFile)); err == nil && first == nil && known == nil {
-		known = &topology.State{}
-		if err := known.UnmarshalBinary(b); err != nil {
-			return fmt.Errorf("%s: %w", filepath.Join(n.config.Dir, stateFile), err)
-		}
-	}
 	n.self.Store(self)
 	if known != nil {
 		n.publish(known)
@@ -319,6 +312,9 @@ func (n *Node) publishLocked(s *topology.State) {
 	if s.Epoch <= old.Epoch {
 		return
 	}
+	if self := n.self.Load(); self != nil && self.starts.lacks(s.Member(self.ID)) {
+		n.stopOutdated()
+	}
 	n.previous = old
 	n.state.Store(s)
 	n.claimData(old, s)
@@ -419,6 +415,9 @@ func (n *Node) syncState(saved *topology.State) *topology.State {
 
 // exitRemoved is like exit, for a node whose cluster continues without it.
 func (n *Node) exitRemoved() {
+	if m := n.State().Member(n.Self()); m != nil && m.Generation != n.generation && !n.config.Empty {
+		n.config.Log.Warn("this node was removed from its cluster while it was down; it still has the keys of that time, and they may be outdated")
+	}
 	if n.config.Removed != nil {
 		n.config.Removed()
 	}
@@ -446,9 +445,24 @@ func (n *Node) exit() {
 	for _, name := range []string{identityFile, logFile, stateFile} {
 		err = errors.Join(err, os.Remove(filepath.Join(n.config.Dir, name)))
 	}
+	os.Remove(filepath.Join(n.config.Dir, startsFile)) // without effect on a node that has no identity
 	if err = errors.Join(err, durable.SyncDir(n.config.Dir)); err != nil {
 		n.config.Log.Error("could not remove the remaining membership files", "error", err)
 	}
+}
+
+// readState returns the state that saveState has stored in a directory, or nil if the file cannot be read.
+func readState(dir string) (*topology.State, error) {
+	name := filepath.Join(dir, stateFile)
+	b, err := os.ReadFile(name)
+	if err != nil {
+		return nil, nil
+	}
+	s := &topology.State{}
+	if err := s.UnmarshalBinary(b); err != nil {
+		return nil, fmt.Errorf("%s: %w", name, err)
+	}
+	return s, nil
 }
 
 // saveState writes a new state to disk and installs its gossip keys.
@@ -600,7 +614,7 @@ func (n *Node) Dial(ctx context.Context, id route.NodeID) (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	if secure, ok := c.(*tls.Conn); ok && nodeOf(new(secure.ConnectionState())) != id { // an outdated DNS record
+	if secure, ok := c.(*tls.Conn); ok && nodeOf(new(secure.ConnectionState())) != id || !ok && n.isAddressTaken(m) { // an outdated address or DNS record
 		err = fmt.Errorf("another node than %d answers at %s", id, m.Address)
 	} else if secrets := n.Secrets(); len(secrets) > 0 {
 		_, err = c.Write(secrets[0])

@@ -2,6 +2,7 @@ package member
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/ed25519"
 	"crypto/rand"
@@ -95,7 +96,7 @@ func (i *identity) certify(public ed25519.PublicKey, private ed25519.PrivateKey,
 
 // enter starts a membership and records it on disk. It removes the files of any earlier membership.
 func (n *Node) enter(self *identity, first, known *topology.State) error {
-	for _, name := range []string{logFile, stateFile} {
+	for _, name := range []string{logFile, stateFile, aloneFile} {
 		if err := os.Remove(filepath.Join(n.config.Dir, name)); err != nil && !errors.Is(err, os.ErrNotExist) {
 			return err
 		}
@@ -103,11 +104,11 @@ func (n *Node) enter(self *identity, first, known *topology.State) error {
 	for ; n.formerLast > 0 && n.config.Left != nil; n.formerLast-- { // links are kept by node ID, which every cluster counts from 1
 		n.config.Left(n.formerLast)
 	}
+	self.starts = startList{n.generation}
 	if err := n.start(self, first, known); err != nil {
 		return err
 	}
-	self.Generation = n.generation
-	if err := self.write(n.config.Dir); err != nil {
+	if err := n.recordStart(self); err != nil {
 		return err
 	}
 	os.Remove(filepath.Join(n.config.Dir, leftFile)) // usually missing, and without effect on a member
@@ -123,7 +124,7 @@ func (n *Node) describe() topology.Member {
 	}
 	return topology.Member{
 		Sentinel: sentinel, Address: c.Address, Clients: c.Clients(), Redis: c.Redis(), Host: c.Host, Rack: c.Rack, DataCenter: c.DataCenter, Capacity: c.Capacity, Phase: topology.Serving,
-		Generation: n.Generation(), Keeps: c.DataOwner != nil,
+		Generation: n.Generation(), Keeps: c.DataOwner.hasLog(), Snapshots: c.DataOwner != nil && !c.DataOwner.HasLog,
 	}
 }
 
@@ -155,6 +156,8 @@ type returnRequest struct {
 	// Salvaged means that the node has only a part of its data. Keeps is then false, so that an older voter prefers other
 	// replicas too.
 	Salvaged bool `json:"salvaged,omitempty"`
+	// SalvagedSnapshot is like Salvaged, for a node without a log. Snapshots is true if that node's snapshot is intact.
+	SalvagedSnapshot bool `json:"salvaged_snapshot,omitempty"`
 }
 
 // handleReturned records that a member has restarted and lost the data in its previous process's memory.
@@ -171,17 +174,30 @@ func handleReturned(n *Node, ctx context.Context, args json.RawMessage) (any, er
 	_, err := n.update(ctx, func(s *topology.State) error {
 		if m := s.Member(now.ID); m != nil && m.Generation != now.Generation {
 			s.MarkDown(append(stillRegistered(s, dead), m.ID)...)
-			if now.Salvaged {
-				s.DemoteSalvaged(now.ID, vanished)
-			}
-			rejoin(s, m.ID, now.Generation, now.Keeps || now.Salvaged, vanished)
-			if now.Empty && !now.Keeps {
-				s.PreferSurvivor(now.ID, vanished)
-			}
+			m.Address = cmp.Or(now.Address, m.Address) // another member may have the former address now
+			now.register(s, vanished)
 		}
 		return nil
 	})
 	return nil, err
+}
+
+// register ranks the restarted process's data against the other copies, and marks the member as up.
+func (r *returnRequest) register(s *topology.State, vanished []route.NodeID) {
+	switch {
+	case r.Snapshots || r.SalvagedSnapshot:
+		s.MarkUpFromSnapshot(r.ID, r.Generation, r.SalvagedSnapshot, vanished)
+		restoreIfLost(s, r.ID)
+	case r.Salvaged:
+		s.DemoteSalvaged(r.ID, vanished)
+		rejoin(s, r.ID, r.Generation, true, vanished)
+	case r.Empty && !r.Keeps:
+		s.AwaitNextSurvivor(r.ID, vanished)
+		rejoin(s, r.ID, r.Generation, false, vanished)
+		s.PreferSurvivor(r.ID, vanished)
+	default:
+		rejoin(s, r.ID, r.Generation, r.Keeps, vanished)
+	}
 }
 
 // deadIncarnations returns the registered processes that have vanished, are silent or were superseded. They are marked
@@ -265,6 +281,10 @@ func (n *Node) vanished(ctx context.Context) (list []route.NodeID) {
 // rejoin updates the state so that a returning member receives replicas again.
 func rejoin(s *topology.State, id route.NodeID, generation int64, has bool, vanished []route.NodeID) {
 	s.MarkUp(id, generation, has, vanished...)
+	restoreIfLost(s, id)
+}
+
+func restoreIfLost(s *topology.State, id route.NodeID) {
 	if s.Member(id).Phase == topology.Lost {
 		s.RestoreLost(id)
 	}
@@ -462,7 +482,7 @@ func (n *Node) forwardToVoter(ctx context.Context, o voterRPC) ([]byte, error) {
 		if m == nil || id == n.Self() {
 			continue
 		}
-		reply, err := n.control.call(ctx, http.MethodPost, m.Address, "/do", body)
+		reply, err := n.control.call(ctx, http.MethodPost, n.currentAddress(m), "/do", body)
 		var unreachable net.Error
 		if errors.Is(err, topology.ErrNotVoter) || errors.As(err, &unreachable) {
 			continue
@@ -492,6 +512,7 @@ var voterHandlers = map[string]func(n *Node, ctx context.Context, args json.RawM
 	"missed":   handleMissed,
 	"suspect":  handleSuspect,
 	"resign":   handleResign,
+	"yield":    handleYield,
 	"confirm":  handleConfirm,
 	"describe": handleDescribe,
 	"returned": handleReturned,
@@ -716,6 +737,39 @@ func (n *Node) ReportStale(ctx context.Context, c *topology.Copy) error {
 		return ctx.Err()
 	}
 	return nil
+}
+
+// Yield passes the slots of a single owner on to another replica, as if this node had died. When it returns, this
+// node's table includes the change. It returns errors.ErrUnsupported if the voter runs an older version.
+func (n *Node) Yield(ctx context.Context) error {
+	var epoch uint64
+	if err := n.callVoter(ctx, "yield", n.Self(), &epoch); err != nil && err.Error() == errUnknownOperation.Error() {
+		return errors.ErrUnsupported
+	} else if err != nil {
+		return err
+	}
+	if !n.awaitTable(ctx, epoch) {
+		return ctx.Err()
+	}
+	return nil
+}
+
+// handleYield marks a single owner as down if it has a successor. The leader soon marks it as up again.
+func handleYield(n *Node, ctx context.Context, args json.RawMessage) (any, error) {
+	var id route.NodeID
+	if err := json.Unmarshal(args, &id); err != nil {
+		return nil, err
+	}
+	s, err := n.update(ctx, func(s *topology.State) error {
+		if s.HasSuccessor() && s.Table.Owner(0) == id {
+			s.MarkDown(id)
+		}
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	return s.Epoch, nil
 }
 
 // handleSuspect probes a suspected node and marks the node dead if its host refuses connections.

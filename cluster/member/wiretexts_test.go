@@ -9,6 +9,7 @@ func TestRepliesKeepTheirText(t *testing.T) {
 		errUnknownOperation.Error(): "no such order",
 		errNoSuchNode.Error():       "there is no such node",
 		ErrUnknownQuery.Error():     "its version is too old for this",
+		errOutdated.Error():         "the cluster has seen a later start of this node, so its directory is an old copy, or a clone of it has taken its place",
 		errSilent.Error():           "it does not answer",
 	} {
 		if got != want {

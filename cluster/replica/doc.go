@@ -60,7 +60,7 @@
 // reconciles the replicas: it fetches any of the dead owner's last changes that it lacks, and sends the other replicas
 // the changes that they lack (failover.go).
 //
-// Where one node owns all slots, a failover keeps each command whole (oneowner.go), and puts back the
+// Where one node owns all slots, a failover keeps each command whole (oneowner.go, torn.go), and puts back the
 // jobs that clients have just popped (deliveries.go, deliverycopies.go, deliverylog.go, receipts.go).
 // The failover prefers a replica that has evicted no keys on its own (evictions.go).
 //

@@ -11,14 +11,15 @@ import (
 //
 //   - a frame holds whole groups, no matter how long the frame gets, and is applied or rejected as a whole;
 //   - a new owner serves no slot until all slots are open and no frame is being applied;
-//   - if another replica is ahead, a new owner takes either all of that replica's additional changes or none.
+//   - if another replica is ahead, a new owner takes either all of that replica's additional changes or none;
+//   - a replica that fails to apply a frame does not serve as the owner if another replica can (torn.go).
 
 // OneOwner reports whether the cluster has one owner for all slots.
 func (r *Replicator) OneOwner() bool { return r.ownership.whole.Load() }
 
 // servesWhole reports whether this node, as the owner of all slots, may begin to execute requests.
 func (r *Replicator) servesWhole() bool {
-	return r.ownership.closedCount.Load() == 0 && !r.applying.Load()
+	return r.ownership.closedCount.Load() == 0 && !r.applying.Load() && r.torn.Load() == nil
 }
 
 // beginWhole reports whether a frame may be applied, and blocks requests until endWhole. applyMu is held.

@@ -109,6 +109,7 @@ type Env struct {
 
 	ReportSynced func(context.Context, *topology.Copy) error // reports replicas that are in sync
 	ReportStale  func(context.Context, *topology.Copy) error // reports replicas that are no longer in sync
+	Yield        func(context.Context) error                 // passes a single owner's slots on to another replica; errors.ErrUnsupported if the voters cannot
 	Log          *slog.Logger
 }
 
@@ -127,13 +128,14 @@ type Replicator struct {
 	receiverState
 
 	last         sequences
-	stale        atomicSlotSet // see stale.go
-	partial      atomicSlotSet // slots that were purged or reset, and have not been in sync since; hints cannot complete them
-	startedEmpty bool          // the store had no keys when the process started
-	rounds       atomic.Uint32 // number of rounds begun by this node
-	attached     atomic.Bool   // changes are being replicated
-	lost         atomic.Int64  // changes received from nodes that no longer owned their slots
-	applying     atomic.Bool   // see beginWhole
+	stale        atomicSlotSet             // see stale.go
+	partial      atomicSlotSet             // slots that were purged or reset, and have not been in sync since; hints cannot complete them
+	startedEmpty bool                      // the store had no keys when the process started
+	rounds       atomic.Uint32             // number of rounds begun by this node
+	attached     atomic.Bool               // changes are being replicated
+	lost         atomic.Int64              // changes received from nodes that no longer owned their slots
+	applying     atomic.Bool               // see beginWhole
+	torn         atomic.Pointer[tornFrame] // nil unless this node has failed to apply a single owner's frame
 	deliveries   deliveries
 	evictions    ownEvictions
 	clocks       ownerClocks

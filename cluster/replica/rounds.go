@@ -107,6 +107,7 @@ func (r *Replicator) resetRounds() {
 	}
 	r.copiedUpTo, r.minEpoch = [route.Slots]uint64{}, [route.Slots]uint64{}
 	r.backlog = backlog{}
+	r.torn.Store(nil)
 }
 
 // beginCopy is like beginRound, but for a full copy: it invalidates this node's data for the round's slots. It also
@@ -126,6 +127,7 @@ func (r *Replicator) beginCopy(n *round) bool {
 	for slot := range n.slots.all {
 		r.copiedUpTo[slot], r.copyNumber[slot] = n.from[slot], number
 		r.partial.add(slot)
+		r.repairTorn(slot)
 		r.last[slot].Store(0)
 		r.env.Store.RestoreFlush(uint64(slot)) // the old data uses the sequences of another owner, or of a standalone node
 	}

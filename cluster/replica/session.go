@@ -309,6 +309,9 @@ func (s *session) applyRecords(kind byte, b []byte, nowMS int64) (lost int, err 
 	defer s.r.env.Stream.EndApply()
 	if err := l.players.Play(f.records, true); err != nil {
 		s.r.logRefused(s.loop, f.records)
+		if kind != frameItems {
+			s.r.noteTorn(f.records)
+		}
 		return 0, err
 	}
 	if err := l.players.Play(f.flushes, true); err != nil {
@@ -318,6 +321,7 @@ func (s *session) applyRecords(kind byte, b []byte, nowMS int64) (lost int, err 
 	s.r.logApplied(f.records, f.flushes)
 	if kind != frameItems {
 		s.r.advanceByRecords(f.records)
+		s.r.repairTornBy(f.records)
 	}
 	return f.lost, nil
 }

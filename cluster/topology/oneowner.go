@@ -49,6 +49,11 @@ func completeReplicas(t *route.Table) []route.NodeID {
 	return row
 }
 
+// HasSuccessor reports whether the cluster has one owner, and another replica that has all slots.
+func (s *State) HasSuccessor() bool {
+	return s.OneOwner && s.Table != nil && len(completeReplicas(s.Table)) > 1
+}
+
 // FailoverTable returns Table without the replicas that could not take over. With one owner, those are the replicas
 // that lack some slots. Use it to count copies.
 func (s *State) FailoverTable() *route.Table {

@@ -148,20 +148,29 @@ func (s *State) Resign(id route.NodeID) {
 // MarkUp records that a member is alive. The parameter `has` says whether the member still has its data, in memory or
 // in its data directory. `vanished` lists members whose processes are certainly gone. A vanished member without a log has
 // lost its data, so no slot waits for it. If all replicas of a slot have lost their data in this way, the slot keeps
-// its owner, because the owner's snapshot, if any, is the most recent.
+// its owner; see PreferSurvivor and MarkUpFromSnapshot for the copies that may be left.
 func (s *State) MarkUp(id route.NodeID, generation int64, has bool, vanished ...route.NodeID) {
 	m := s.Member(id)
 	if m == nil {
 		return
 	}
+	s.markUp(m, generation, func(uint16) bool { return has }, vanished)
+	if !has {
+		m.HadAllUntil, m.Survivor = 0, false
+	}
+}
+
+// markUp is like MarkUp, but asks for each slot whether the member has it.
+func (s *State) markUp(m *Member, generation int64, hasSlot func(uint16) bool, vanished []route.NodeID) {
+	id := m.ID
 	if m.Generation != generation {
 		s.MarkDown(append(slices.Clone(vanished), id)...)
 	}
 	m.Down, m.Resigned, m.Refuses, m.Awaited, m.Generation = false, false, false, "", generation
 	m.Missed, m.Returned = s.Epoch+1, s.Epoch+1
 	counts := func(r route.NodeID) bool { return s.mayHaveData(r, vanished) }
-	s.updateRows(func(_ uint16, row []route.NodeID) []route.NodeID {
-		switch at := slices.Index(row, id); {
+	s.updateRows(func(slot uint16, row []route.NodeID) []route.NodeID {
+		switch at, has := slices.Index(row, id), hasSlot(slot); {
 		case at < 0 || len(row) < 2:
 		case has && !slices.ContainsFunc(row[:at], counts), at == 0 && !slices.ContainsFunc(row[1:], counts):
 			return row[at : at+1]
@@ -177,9 +186,6 @@ func (s *State) MarkUp(id route.NodeID, generation int64, has bool, vanished ...
 		}
 		return row
 	})
-	if !has {
-		m.HadAllUntil, m.Survivor = 0, false
-	}
 }
 
 // mayHaveData reports whether a member's process may still run, or has left a log.

@@ -55,6 +55,7 @@ type Member struct {
 	MayLackKeys bool `json:"may_lack_keys,omitempty"`
 
 	// See survivor.go.
+	Snapshots   bool   `json:"snapshots,omitempty"`     // the member's data directory holds snapshots, but no log
 	HadAllUntil uint64 `json:"had_all_until,omitempty"` // the epoch in which the member's copy became stale; 0 if it has no stale copy
 	Survivor    bool   `json:"survivor,omitempty"`      // the member has become the owner using that stale copy
 	Awaited     string `json:"awaited_slots,omitempty"` // the slots that wait for the member as their survivor while it is down, encoded like Had

@@ -7,7 +7,10 @@ import (
 )
 
 // All replicas of a slot may lose their keys at once. A survivor is a node that dropped out earlier and still has an
-// older copy. It is preferred to an owner that returns empty.
+// older copy. It is preferred to an owner that returns empty. A snapshot without a log counts as such an older copy.
+
+// oldestCopy is the Member.HadAllUntil of a salvaged snapshot, which ranks behind all other survivors.
+const oldestCopy = 1
 
 // setWholeTable replaces the table of a cluster with one owner, and records which members have lost slots.
 func (s *State) setWholeTable(t *route.Table) {
@@ -74,7 +77,7 @@ func (s *State) isFullyReplicated(id route.NodeID) bool {
 func (s *State) findSurvivor(slot uint16, id route.NodeID, vanished []route.NodeID) (best *Member) {
 	for _, other := range s.Target.Replicas(slot) {
 		m := s.Member(other)
-		if m == nil || m.ID == id || m.HadAllUntil == 0 || !m.Keeps && slices.Contains(vanished, m.ID) {
+		if m == nil || m.ID == id || m.HadAllUntil == 0 || !m.Keeps && !m.Snapshots && slices.Contains(vanished, m.ID) {
 			continue
 		}
 		isCurrent := s.Table.Has(slot, m.ID) && (!s.OneOwner || hasAllSlots(s.Table, m.ID))
@@ -107,17 +110,40 @@ func (s *State) PreferSurvivor(id route.NodeID, vanished []route.NodeID) {
 	if !s.HasSurvivor(id, vanished) || s.OneOwner && s.Table.Owner(0) != id {
 		return
 	}
+	s.promoteSurvivors(id, vanished, func(uint16, []route.NodeID) []route.NodeID { return []route.NodeID{id} })
+	s.Member(id).HadAllUntil = 0
+}
+
+// AwaitNextSurvivor is called before MarkUp for a process that has lost its data. The slots that have waited for it as
+// their survivor get the next one, if there is any.
+func (s *State) AwaitNextSurvivor(id route.NodeID, vanished []route.NodeID) {
+	if s.Member(id).Awaited == "" {
+		return
+	}
+	awaited := parseSlotBits(s.Member(id).Awaited)
+	s.promoteSurvivors(id, vanished, func(slot uint16, row []route.NodeID) []route.NodeID {
+		if !awaited.has(slot) {
+			return nil
+		}
+		return without(row, id)
+	})
+}
+
+// promoteSurvivors gives a node's slots to their survivors. `fallback` returns the nodes that take a slot over if its
+// survivor is down and gets abandoned, or nil to leave the slot as it is.
+func (s *State) promoteSurvivors(id route.NodeID, vanished []route.NodeID, fallback func(slot uint16, row []route.NodeID) []route.NodeID) {
 	chosen := map[*Member][]uint16{}
 	s.updateRows(func(slot uint16, row []route.NodeID) []route.NodeID {
 		if len(row) == 0 || row[0] != id {
 			return row
 		}
+		next := fallback(slot, row)
 		survivor := s.findSurvivor(slot, id, vanished)
-		if survivor == nil {
+		if survivor == nil || next == nil {
 			return row
 		}
 		if chosen[survivor] = append(chosen[survivor], slot); survivor.Down {
-			return []route.NodeID{survivor.ID, id}
+			return append([]route.NodeID{survivor.ID}, next...)
 		}
 		return []route.NodeID{survivor.ID}
 	})
@@ -130,7 +156,27 @@ func (s *State) PreferSurvivor(id route.NodeID, vanished []route.NodeID) {
 			m.Awaited = awaited.String()
 		}
 	}
-	s.Member(id).HadAllUntil = 0
+}
+
+// MarkUpFromSnapshot is MarkUp for a process that has loaded a snapshot, and has no log. Any replica that may still have
+// its memory or a log is preferred, but an intact snapshot remains a survivor. A salvaged one is the last survivor.
+func (s *State) MarkUpFromSnapshot(id route.NodeID, generation int64, isSalvaged bool, vanished []route.NodeID) {
+	m := s.Member(id)
+	s.MarkDown(append(slices.Clone(vanished), id)...)
+	if isSalvaged {
+		s.AwaitNextSurvivor(id, vanished)
+	}
+	awaited, before := parseSlotBits(m.Awaited), slices.Clone(s.Members)
+	s.markUp(m, generation, awaited.has, vanished)
+	for i, other := range before {
+		if !other.Down && other.HadAllUntil <= oldestCopy { // if it was dropped, it had waited for this node, and keeps its rank
+			s.Members[i].HadAllUntil = other.HadAllUntil
+		}
+	}
+	if isSalvaged {
+		s.PreferSurvivor(id, vanished)
+		m.HadAllUntil, m.Survivor = oldestCopy, false
+	}
 }
 
 // DemoteSalvaged is called before MarkUp for a process that has recovered only a part of its data. Any other replica that

@@ -208,3 +208,38 @@ func TestSalvagedSurvivorYieldsItsOtherSlots(t *testing.T) {
 		}
 	}
 }
+
+// All nodes die at once, and have only snapshots. In whatever order they return, the best snapshot must win.
+func TestBestSnapshotWins(t *testing.T) {
+	const emptied, salvaged, intact = 0, 1, 2
+	for _, states := range [][3]int{{emptied, emptied, intact}, {salvaged, intact, emptied}, {emptied, salvaged, intact}, {emptied, salvaged, emptied}, {salvaged, emptied, emptied}} {
+		for _, order := range [][]route.NodeID{{1, 2, 3}, {1, 3, 2}, {2, 1, 3}, {2, 3, 1}, {3, 1, 2}, {3, 2, 1}} {
+			for _, areSilent := range []bool{false, true} {
+				s := &State{Copies: 3}
+				for id := range route.NodeID(3) {
+					s.Members = append(s.Members, Member{ID: id + 1, Host: fmt.Sprint(id), Phase: Serving, Capacity: 1, Generation: 1, Snapshots: true})
+				}
+				s.Table = new(route.Table).With(1, []uint16{0}, func(uint16) []route.NodeID { return []route.NodeID{1, 2, 3} })
+				s.Target = s.Table
+				s.Epoch++
+				s.MarkDown(1, 2, 3)
+				for i, id := range order {
+					vanished := order[i:]
+					if s.Epoch++; areSilent {
+						vanished = vanished[:1]
+					}
+					if states[id-1] != emptied {
+						s.MarkUpFromSnapshot(id, 2, states[id-1] == salvaged, vanished)
+						continue
+					}
+					s.AwaitNextSurvivor(id, vanished)
+					s.MarkUp(id, 2, false, vanished...)
+					s.PreferSurvivor(id, vanished)
+				}
+				if got := s.Table.Replicas(0); len(got) != 1 || states[got[0]-1] != slices.Max(states[:]) {
+					t.Errorf("states %v, order %v, silent %v: the replicas are %v", states, order, areSilent, got)
+				}
+			}
+		}
+	}
+}

@@ -18,7 +18,7 @@ var (
 	// transientFiles may be created or removed by a running node.
 	transientFiles = regexp.MustCompile(`(^|/)(panda-in-use|panda-reserve|panda-partition-reserve\.new|panda-statistics)$`)
 	keyspaceFiles  = regexp.MustCompile(`^(KEYSPACE|\d+\.log)$`)
-	memberFiles    = regexp.MustCompile(`^cluster/(node.json|state|topology.db)$|^mysql/panda-superseded$|/data/mysql-bin.(crc-)?0+2$|\.raft$`)
+	memberFiles    = regexp.MustCompile(`^cluster/(node.json|starts|state|topology.db)$|^mysql/panda-superseded$|/data/mysql-bin.(crc-)?0+2$|\.raft$`)
 	// recoveredFiles are written by InnoDB's crash recovery. Without a crash, InnoDB writes only a checkpoint to
 	// ib_logfile0.
 	recoveredFiles = regexp.MustCompile(`/(ibdata1|panda-replica-pages)$|\.ibd$`)

@@ -1,0 +1,94 @@
+package replica
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/pandabeardb/panda/cluster/route"
+	"github.com/pandabeardb/panda/cluster/topology"
+	"github.com/pandabeardb/panda/slab/effects/record"
+	"github.com/pandabeardb/panda/slab/object"
+)
+
+// newTorn returns a cluster at level one whose single owner, node 1, has sent two changes in one frame. The given node
+// has applied only the first. Its requests to the voters arrive on the channel.
+func newTorn(t *testing.T, torn route.NodeID, yieldErr error, row ...route.NodeID) (*nodes, chan string) {
+	asked := make(chan string)
+	ask := func(ctx context.Context, what string) {
+		select {
+		case asked <- what:
+		case <-ctx.Done():
+		}
+	}
+	all := &nodes{t: t, list: map[route.NodeID]*node{}, configure: func(env *Env) {
+		env.Leased, env.Confirmed, env.Cut = nil, nil, nil
+		env.Yield = func(ctx context.Context) error { ask(ctx, "yield"); return yieldErr }
+		env.ReportStale = func(ctx context.Context, c *topology.Copy) error {
+			if c.From == 0 {
+				ask(ctx, "stale")
+			}
+			return nil
+		}
+	}}
+	s := &topology.State{OneOwner: true, Copies: len(row)}
+	for _, id := range row {
+		s.Members = append(s.Members, topology.Member{ID: id, Host: string(rune('a' + id)), Generation: int64(id), Phase: topology.Serving})
+		if id != 1 {
+			all.list[id] = all.open(id, nil)
+		}
+	}
+	s.Rebalance()
+	s.Epoch++
+	all.publish(s)
+	<-time.After(time.Second) // virtual time
+	n := all.list[torn]
+	misfit := &record.Record{Kind: record.KindSet, Type: record.TypePacked, Stamp: 2<<slotBits | uint64(slotOfA), Key: []byte("{a}b"), Value: []byte{byte(object.TypeHash), 0, 0xff}}
+	n.store.UseObjects(object.NewKeeper(n.store, object.NewShared(), 1))
+	reply := play(n.Replicator, frameOf(frameRecords, 1, slices.Concat(set(n.store, 1, "a", "half"), record.Append(nil, misfit))), 1<<20)
+	if got, _ := value(n.store, "a"); reply == replyApplied || got != "half" {
+		t.Fatalf("the reply is %q, and the value %q", reply, got)
+	}
+	return all, asked
+}
+
+func TestReplicaWithPartOfAFrame(t *testing.T) {
+	for _, c := range []struct {
+		name       string
+		torn       route.NodeID
+		row        []route.NodeID
+		yieldErr   error
+		isRepaired bool
+		asks       string
+		serves     bool
+	}{
+		{name: "another replica is left", torn: 2, row: []route.NodeID{1, 2, 3}, asks: "yield"},
+		{name: "another replica takes over", torn: 3, row: []route.NodeID{1, 2, 3}, asks: "stale", serves: true},
+		{name: "it is the last copy", torn: 2, row: []route.NodeID{1, 2}, serves: true},
+		{name: "the voter is older", torn: 2, row: []route.NodeID{1, 2, 3}, yieldErr: errors.ErrUnsupported, asks: "yield", serves: true},
+		{name: "the frame was repeated", torn: 2, row: []route.NodeID{1, 2, 3}, isRepaired: true, serves: true},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			all, asked := newTorn(t, c.torn, c.yieldErr, c.row...)
+			if n := all.list[c.torn]; c.isRepaired {
+				play(n.Replicator, frameOf(frameRecords, 1, set(n.store, 2, "a", "whole")), 1<<20)
+			}
+			next := all.state.Clone()
+			next.MarkDown(1)
+			next.Epoch++
+			all.publish(next)
+			<-time.After(time.Second) // virtual time
+			got := ""
+			select {
+			case got = <-asked:
+			default:
+			}
+			if synctest.Wait(); got != c.asks || all.list[2].Ready(slotOfA) != c.serves {
+				t.Errorf("%s: the node asks for %q, and node 2 serves: %v", c.name, got, all.list[2].Ready(slotOfA))
+			}
+		})
+	}
+}
