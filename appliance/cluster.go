@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"os"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -12,6 +13,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/pandabeardb/panda/appliance/config"
 	"github.com/pandabeardb/panda/appliance/keytables"
 	"github.com/pandabeardb/panda/cluster/forward"
 	"github.com/pandabeardb/panda/cluster/link"
@@ -104,6 +106,7 @@ func (n *Node) openCluster() error {
 				f.Forget(id)
 			}
 		}, Opened: n.openReplica, Removed: func() { p.replica.Removed(); n.noteRemoval() }, Databases: n.store.Databases, CheckKeys: n.checkClusterKeys, Backup: n.backups.serveMember, Peering: peering, Log: n.log,
+		Exit: n.exitOutdated,
 	})
 	if err != nil {
 		return fmt.Errorf("cluster: %w", err)
@@ -141,6 +144,12 @@ func (n *Node) openCluster() error {
 		return err
 	}
 	return n.listenNodes()
+}
+
+// exitOutdated implements member.Config.Exit. A regular shutdown would hand outdated keys over to other nodes.
+func (n *Node) exitOutdated(why error) {
+	n.log.Error("exiting, because this process must take no part in its cluster", "error", why)
+	os.Exit(config.ExitConfig)
 }
 
 // openForward creates the request router.

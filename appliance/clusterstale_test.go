@@ -10,6 +10,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/pandabeardb/panda/appliance/config"
 	"github.com/pandabeardb/panda/internal/testenv"
 )
 
@@ -77,7 +78,7 @@ func TestMemberWithoutClusterListen(t *testing.T) {
 	wantRefusal := func(args []string, file string) {
 		t.Helper()
 		name := filepath.Join(dir, file)
-		if code, printed := runProgram(t, exec.Command(n.Path, args...)); code == 0 || !strings.Contains(printed, "remove "+name) {
+		if code, printed := runProgram(t, exec.Command(n.Path, args...)); code != config.ExitConfig || !strings.Contains(printed, "remove "+name) {
 			t.Fatalf("exit code %d: %s", code, printed)
 		}
 		if err := os.Remove(name); err != nil {

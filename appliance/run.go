@@ -16,6 +16,7 @@ import (
 
 	"github.com/pandabeardb/panda/appliance/config"
 	"github.com/pandabeardb/panda/appliance/probe"
+	"github.com/pandabeardb/panda/cluster/member"
 	"github.com/pandabeardb/panda/internal/configfiles"
 	"github.com/pandabeardb/panda/internal/memlimit"
 )
@@ -278,6 +279,8 @@ func startCode(err error) int {
 		return config.ExitOSError
 	case errors.Is(err, ErrTLS):
 		return config.ExitUsage
+	case errors.As(err, new(member.Refusal)): // systemd does not try again
+		return config.ExitConfig
 	}
 	return config.ExitFailure
 }

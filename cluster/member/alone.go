@@ -29,8 +29,8 @@ func CheckAlone(dir string) (hasOthers bool, err error) {
 		return false, nil
 	}
 	if readStarts(dir, self) != nil {
-		return true, fmt.Errorf("this is node %d of a cluster, but cluster.listen is not set. Set it, or remove %s to serve only this node's keys, "+
-			"which may be outdated", self.ID, filepath.Join(dir, startsFile))
+		return true, Refusal{fmt.Errorf("this is node %d of a cluster, but cluster.listen is not set. Set it, or remove %s to serve only this node's keys, "+
+			"which may be outdated", self.ID, filepath.Join(dir, startsFile))}
 	}
 	return true, nil
 }
@@ -49,6 +49,6 @@ func checkNeverAlone(dir string) error {
 	} else if err != nil {
 		return err
 	}
-	return fmt.Errorf("this node has run without cluster.listen, and its cluster would discard the writes of that time. "+
-		"Start it that way again to copy any keys that you need; then remove %s", name)
+	return Refusal{fmt.Errorf("this node has run without cluster.listen, and its cluster would discard the writes of that time. "+
+		"Start it that way again to copy any keys that you need; then remove %s", name)}
 }

@@ -70,7 +70,8 @@ type Config struct {
 	Peering *Peering // nil: only an operator forms the cluster
 	Log     *slog.Logger
 
-	Removed func() // called just before a node that was removed from its cluster becomes standalone; may be nil
+	Removed func()          // called just before a node that was removed from its cluster becomes standalone; may be nil
+	Exit    func(why error) // ends the process at once, because its directory is outdated; if nil, the node panics
 }
 
 // Load describes a node's data and traffic.

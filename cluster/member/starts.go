@@ -30,11 +30,16 @@ const (
 	startsFile   = "starts"
 	headerStarts = "Panda-Starts"
 
-	// startsMax limits the list of a node that keeps starting without being registered.
+	// startsMax limits the list of a node that keeps starting without storing its registration. A full list has a gap
+	// after its second generation.
 	startsMax = 64
 )
 
 var errOutdated = errors.New("the cluster has seen a later start of this node, so its directory is an old copy, or a clone of it has taken its place")
+
+// A Refusal is an error that ends a start, or a process, and that only the operator should resolve. A clone that kept
+// trying would take its original's place at the original's next restart.
+type Refusal struct{ error }
 
 // A startList holds generations in ascending order.
 type startList []int64
@@ -55,16 +60,20 @@ func (l startList) String() string { return strings.Trim(fmt.Sprint([]int64(l)),
 
 // lacks reports whether a member's registered process has used another directory. m may be nil.
 func (l startList) lacks(m *topology.Member) bool {
-	return m != nil && len(l) > 0 && m.Generation > l[0] && !slices.Contains(l, m.Generation)
+	if m == nil || len(l) == 0 {
+		return false
+	}
+	isInGap := len(l) == startsMax && l[1] < m.Generation && m.Generation < l[2]
+	return m.Generation > l[0] && !isInGap && !slices.Contains(l, m.Generation)
 }
 
-// with adds a generation, and drops those before the registered one. m may be nil.
+// with adds a generation. If the previous process was registered, it drops the earlier ones. m may be nil.
 func (l startList) with(generation int64, m *topology.Member) startList {
-	if m != nil {
-		l = l[max(0, slices.Index(l, m.Generation)):]
+	if m != nil && len(l) > 0 && l[len(l)-1] == m.Generation {
+		l = l[len(l)-1:]
 	}
 	if l = append(slices.Clone(l), generation); len(l) > startsMax {
-		l = slices.Delete(l, 1, 2) // without the first, a later registration would look like an earlier one
+		l = slices.Delete(l, 2, 3) // without the first, a later registration would look like an earlier one
 	}
 	return l
 }
@@ -97,24 +106,26 @@ func (n *Node) resume(self *identity) (known *topology.State, err error) {
 	if known, err = readState(dir); err != nil {
 		return nil, err
 	}
-	before := readStarts(dir, self)
+	self.starts = readStarts(dir, self)
+	var registered *topology.Member
 	n.generation = max(n.generation, self.Generation+1) // the clock may have been set back
-	if known == nil {
-		self.starts = before.with(n.generation, nil)
-	} else {
-		self.starts = before.with(n.generation, known.Member(self.ID))
-		if err = n.checkSoleUse(self, known); err != nil {
+	if known != nil {
+		latest, err := n.checkSoleUse(self, known)
+		if err != nil {
 			return nil, err
 		}
+		n.generation, registered = max(n.generation, latest+1), known.Member(self.ID)
 	}
+	self.starts = self.starts.with(n.generation, registered)
 	return known, n.recordStart(self)
 }
 
 // checkSoleUse asks the members, before this process takes part in the cluster, whether its directory is outdated or
-// another process is running with its identity. It ignores members that do not answer.
-func (n *Node) checkSoleUse(self *identity, known *topology.State) error {
+// another process is running with its identity. It ignores members that do not answer. It returns the latest registered
+// generation that it has seen, which a directory without a list may not know.
+func (n *Node) checkSoleUse(self *identity, known *topology.State) (latest int64, err error) {
 	if self.starts.lacks(known.Member(self.ID)) {
-		return n.whyOutdated()
+		return 0, n.whyOutdated()
 	}
 	asker := &Node{config: n.config}
 	asker.self.Store(self)
@@ -124,32 +135,48 @@ func (n *Node) checkSoleUse(self *identity, known *topology.State) error {
 	defer c.client.CloseIdleConnections()
 	ctx, cancel := context.WithTimeout(context.Background(), dialMax)
 	defer cancel()
-	failures := make([]error, len(known.Members))
+	after := uint64(math.MaxUint64) // asks for no state
+	if self.starts == nil {
+		after = known.Epoch
+	}
+	failures, states := make([]error, len(known.Members)), make([]topology.State, len(known.Members))
 	var asked sync.WaitGroup
 	for i, m := range known.Members {
 		asked.Go(func() {
-			r, err := c.request(ctx, http.MethodGet, m.Address, fmt.Sprint("/state?epoch=", uint64(math.MaxUint64)), nil)
+			r, err := c.request(ctx, http.MethodGet, m.Address, fmt.Sprint("/state?epoch=", after), nil)
 			if err != nil {
 				return
 			}
 			var answering route.NodeID
 			_, _ = fmt.Sscan(r.Header.Get(headerNode), &answering) // 1.0.0-rc1 does not name itself
-			if _, err = readReply(r, nil); answering == self.ID {
-				failures[i] = fmt.Errorf("node %d is already running at %s, and %s has the same identity; a new node needs empty directories and a join token",
-					self.ID, m.Address, n.config.Dir)
+			b, err := readReply(r, nil)
+			if answering == self.ID {
+				failures[i] = Refusal{fmt.Errorf("node %d is already running at %s, and %s has the same identity; a new node needs empty directories and a join token",
+					self.ID, m.Address, n.config.Dir)}
 			} else if errors.Is(err, errOutdated) {
 				failures[i] = n.whyOutdated()
 			}
+			_ = states[i].UnmarshalBinary(b) // stays empty if the member has sent no state
 		})
 	}
 	asked.Wait()
-	return cmp.Or(failures...)
+	for _, s := range append(states, *known) {
+		if m := s.Member(self.ID); m != nil {
+			latest = max(latest, m.Generation)
+		}
+	}
+	return latest, cmp.Or(failures...)
 }
 
 func (n *Node) whyOutdated() error {
-	return fmt.Errorf("%w. Start the node with its latest directories, or with empty ones and join again. "+
-		"To use this copy anyway, which can lose acknowledged writes, remove %s", errOutdated, filepath.Join(n.config.Dir, startsFile))
+	return Refusal{fmt.Errorf("%w. Start the node with its latest directories, or with empty ones and join again. "+
+		"To use this copy anyway, which can lose acknowledged writes, remove %s", errOutdated, filepath.Join(n.config.Dir, startsFile))}
 }
 
 // stopOutdated ends a running process whose directory has turned out to be outdated. It must not hand anything over.
-func (n *Node) stopOutdated() { panic("FATAL: " + n.whyOutdated().Error()) }
+func (n *Node) stopOutdated() {
+	if exit := n.config.Exit; exit != nil {
+		exit(n.whyOutdated())
+	}
+	panic("FATAL: " + n.whyOutdated().Error())
+}

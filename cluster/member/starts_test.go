@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/pandabeardb/panda/cluster/topology"
 	"github.com/pandabeardb/panda/internal/ports"
@@ -91,7 +92,7 @@ func wantRefusal(t *testing.T, c Config, text string) {
 	if err == nil {
 		n.Close()
 	}
-	if err == nil || !strings.Contains(err.Error(), text) {
+	if !errors.As(err, new(Refusal)) || !strings.Contains(err.Error(), text) {
 		t.Fatalf("got %v, want a refusal with %q", err, text)
 	}
 }
@@ -153,6 +154,43 @@ func TestStartListOutlastsACrashLoop(t *testing.T) {
 	if list[0] != 10 || len(list) != startsMax || list.lacks(registered) || !list.lacks(&topology.Member{Generation: 11}) {
 		t.Errorf("the list is %v", list)
 	}
+}
+
+// The voters may have registered any start of a crash loop without the node having stored that.
+func TestNoStartOfACrashLoopLooksForeign(t *testing.T) {
+	for _, stored := range []int64{10, 100, 101} {
+		list := startList{10}
+		for generation := range int64(2 * startsMax) {
+			list = list.with(100+generation, &topology.Member{Generation: min(stored, list[len(list)-1])})
+			for earlier := range generation + 1 {
+				if list.lacks(&topology.Member{Generation: 100 + earlier}) {
+					t.Fatalf("%v lacks %d", list, 100+earlier)
+				}
+			}
+		}
+	}
+}
+
+// After a process has run with a clock that was ahead, the time no longer orders the generations.
+func TestConsentHoldsWithAClockSetBack(t *testing.T) {
+	nodes := formCluster(t, 2, false)
+	nodes[1].close(t)
+	old, dir := copyOf(t, nodes[1]), nodes[1].config.Dir
+	self, err := readIdentity(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if self.Generation += time.Hour.Milliseconds(); self.write(dir) != nil {
+		t.Fatal("cannot write the identity")
+	}
+	ahead := openNode(t, nodes[1].config)
+	awaitRegistration(t, ahead, nodes[0])
+	ahead.close(t)
+	wantRefusal(t, old, errOutdated.Error())
+	if err := os.Remove(filepath.Join(old.Dir, startsFile)); err != nil {
+		t.Fatal(err)
+	}
+	awaitRegistration(t, openNode(t, old), nodes[0])
 }
 
 func TestMemberServesAloneOnlyWithConsent(t *testing.T) {
