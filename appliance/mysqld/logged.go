@@ -86,7 +86,7 @@ func (e *Engine) storeLogEntry(insert string) error {
 	err := e.RunInternal("SET lock_wait_timeout=1; " + insert)
 	if refused, ok := errors.AsType[*errno.Error](err); ok {
 		switch refused.Code {
-		case errno.LockWaitTimeout, errno.LockDeadlock, errno.QueryInterrupted: // a shutdown interrupts all statements
+		case errno.LockWaitTimeout, errno.LockDeadlock:
 			return querylog.ErrLocked
 		}
 	}
