@@ -531,11 +531,15 @@ func (s schemaChange) buildDefinition(schema string, q *ast.CreateTable, model *
 	}
 	if q.Query != nil {
 		p = s.newPlanner(parameters)
+		defer func(p *planner.Planner) {
+			if err != nil {
+				p.Close()
+			}
+		}(p)
 		if err = s.materializeDerived(p, q, parameters); err == nil {
 			query, err = p.PlanQuery(q.Query)
 		}
 		if err != nil {
-			p.Close()
 			return nil, nil, nil, err
 		}
 		for i := range query.Columns {

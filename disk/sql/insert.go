@@ -17,14 +17,19 @@ func (s insertStatement) planInsert(q *ast.Insert, parameters []values.Value) (*
 	}
 	start, p := s.session.startPlan(q), s.session.newPlanner(parameters)
 	if err := s.session.materializeDerived(p, q, parameters); err != nil {
+		p.Close()
 		return nil, err
 	}
 	i, source, err := s.buildInsertPlan(p, q)
+	if err != nil {
+		p.Close()
+		return nil, err
+	}
 	k := &cachedPlan{planDependencies: start.planDependencies, insertion: i, planner: p, sources: []*planner.Source{source}}
-	if err == nil && s.session.mayCache(start) && len(s.session.plans.openedTables) <= 1 && i.Cacheable() && s.session.isPlainTable(source) {
+	if s.session.mayCache(start) && len(s.session.plans.openedTables) <= 1 && i.Cacheable() && s.session.isPlainTable(source) {
 		s.session.plans.add(q, k, parameters)
 	}
-	return k, err
+	return k, nil
 }
 
 func (s insertStatement) buildInsertPlan(p *planner.Planner, q *ast.Insert) (i *dml.Insert, source *planner.Source, err error) {

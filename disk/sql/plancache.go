@@ -222,17 +222,22 @@ func (s *Session) planUpdateOrDelete(tree ast.Statement, parameters []values.Val
 	}
 	start, p := s.startPlan(tree), s.newPlanner(parameters)
 	if err := s.materializeDerived(p, tree, parameters); err != nil {
+		p.Close()
 		return nil, err
 	}
 	plan, err := build(p)
+	if err != nil {
+		p.Close()
+		return nil, err
+	}
 	k := &cachedPlan{planDependencies: start.planDependencies, created: s.stmt.startTime, change: plan, planner: p}
-	if tables := s.plans.openedTables; err == nil && s.mayCache(start) && len(tables) == 1 && plan.Cacheable() && s.isPlainTable(tables[0]) {
+	if tables := s.plans.openedTables; s.mayCache(start) && len(tables) == 1 && plan.Cacheable() && s.isPlainTable(tables[0]) {
 		if k.sources = slices.Clone(tables); !s.evalSession.Limits.Unoptimized && s.calls.locals == nil {
 			k.key = point.CompileWrite(tree, plan, tables[0], &s.evalSession)
 		}
 		s.plans.add(tree, k, parameters)
 	}
-	return k, err
+	return k, nil
 }
 
 // lockPlanTables locks the tables of a cached plan.

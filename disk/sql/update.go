@@ -20,15 +20,15 @@ func (s *Session) execUpdate(q *ast.Update, parameters []values.Value, out Outpu
 		plan, err := p.PlanModify(q.From, q.Where, q.Set, q.Order, q.Limit)
 		return plan, strictDateError(s, err, q.Ignore)
 	})
-	if err == nil {
-		err = s.dmlState.CheckSafeUpdates(s.Find, s.schema, k.change, q.From, "UPDATE", q.Limit, q.Limit != nil)
-	}
 	if err != nil {
 		return err
 	}
 	plan, p, x := k.change, k.planner, dml.NewExecution()
 	defer x.End(k.isCached)
 	defer p.Close()
+	if err := s.dmlState.CheckSafeUpdates(s.Find, s.schema, plan, q.From, "UPDATE", q.Limit, q.Limit != nil); err != nil {
+		return err
+	}
 	ctx := bindContext(s, &x.Context, p, parameters)
 	changed := make([]*planner.Table, 0, 1)
 	for _, set := range plan.Assignments {
@@ -142,16 +142,16 @@ func (s *Session) execDelete(q *ast.Delete, parameters []values.Value, out Outpu
 		plan, err := p.PlanDelete(q, from)
 		return plan, strictDateError(s, err, q.Ignore)
 	})
-	if err == nil {
-		few := q.Limit != nil && (q.Where != nil || s.server.Personality().LimitMakesDeleteSafe())
-		err = s.dmlState.CheckSafeUpdates(s.Find, s.schema, k.change, from, "DELETE", q.Limit, few)
-	}
 	if err != nil {
 		return err
 	}
 	plan, p, x := k.change, k.planner, dml.NewExecution()
 	defer x.End(k.isCached)
 	defer p.Close()
+	few := q.Limit != nil && (q.Where != nil || s.server.Personality().LimitMakesDeleteSafe())
+	if err := s.dmlState.CheckSafeUpdates(s.Find, s.schema, plan, from, "DELETE", q.Limit, few); err != nil {
+		return err
+	}
 	d := x.NewDelete()
 	tables, err := plan.DeleteTargets(q, d.Tables)
 	if err != nil {

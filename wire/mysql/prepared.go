@@ -122,13 +122,11 @@ func (c *conn) execute(p []byte) error {
 		}
 		r.cursor = &cursor{}
 	}
-	if err := s.Execute(s.values, r); err != nil {
-		return err
+	err = s.Execute(s.values, r)
+	if s.cursor = r.cursor; err != nil || r.columns == nil {
+		s.closeCursor()
 	}
-	if r.cursor != nil && r.columns != nil {
-		s.cursor = r.cursor
-	}
-	return nil
+	return err
 }
 
 // bind reads the parameters: a bitmap of NULLs, the parameter types if the client sends new ones, and the values.
