@@ -53,6 +53,7 @@ func openHouseOf(t *testing.T, path string, p personality.Personality) *house {
 			t.Error(err)
 		}
 	})
+	server.ReportLeaks(t.Error)
 	h := &house{t: t, server: server}
 	h.guest("").run("CREATE DATABASE IF NOT EXISTS test", "")
 	return h

@@ -25,6 +25,15 @@ func (s showStatement) execExplain(q *ast.Explain, parameters []values.Value, ou
 	if q.Analyze {
 		return s.explainAnalyze(q, parameters, out)
 	}
+	held := &deferredEnd{Output: out}
+	if err := s.inTransaction(func() error { return s.explainPlan(q, parameters, held) }); err != nil {
+		return err
+	}
+	return out.End(held.status)
+}
+
+// explainPlan sends the plan of a statement. It may read const tables and run derived tables.
+func (s showStatement) explainPlan(q *ast.Explain, parameters []values.Value, out Output) error {
 	p := s.withMaterialization(s.newPlanner(parameters), parameters)
 	defer p.Close()
 	newer := s.evalSession.Personality.ExplainsWithoutRunning()
@@ -62,7 +71,11 @@ func (s showStatement) execExplain(q *ast.Explain, parameters []values.Value, ou
 			columns[i].Flags &^= results.ColumnNotNull
 		}
 	}
-	return s.sendRows(out, columns, executor.Explain(reader, plan, o)...)
+	rows := executor.Explain(reader, plan, o)
+	if ctx.Err != nil {
+		return ctx.Err
+	}
+	return s.sendRows(out, columns, rows...)
 }
 
 // planExplained plans the statement of an EXPLAIN. For an UPDATE or DELETE, it also describes the change.

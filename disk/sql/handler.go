@@ -269,7 +269,12 @@ func (c *Client) requireSchemas(selected string, tables []*ast.TableName) error 
 func (s *Session) execHelp(q *ast.Help, out Output) error {
 	s.stmt.inShow = true // LOCK TABLES need not name the help tables
 	defer func() { s.stmt.inShow = false }()
-	columns, rows, err := admin.Help(adminHost{s}, q)
+	var columns []Column
+	var rows [][]values.Value
+	err := s.inTransaction(func() (err error) {
+		columns, rows, err = admin.Help(adminHost{s}, q)
+		return err
+	})
 	if err != nil {
 		return err
 	}

@@ -67,6 +67,7 @@ type Server struct {
 	damage           damageLog
 	repeatedShapes   repeatedShapes
 	panicLog         atomic.Pointer[func(cause, stack string)]
+	leakReport       atomic.Pointer[func(args ...any)]
 	lastConnectionID atomic.Uint64 // the most recently assigned
 	preparedCount    atomic.Int64  // prepared statements of all sessions
 	shuttingDown     atomic.Bool

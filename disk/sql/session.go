@@ -276,6 +276,7 @@ func (s *Session) runStatement(statement ast.Statement, text []byte, parameters 
 		s.variables.LastInsertID = s.evalSession.LastInsertID
 	}
 	err = s.endStatement(err)
+	checkLeaks(s, text)
 	if err == nil && properties.Has(ast.ShowsWarnings) {
 		return nil
 	}

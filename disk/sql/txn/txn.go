@@ -66,6 +66,9 @@ func New(host Host, v *variables.Session, counters *variables.SessionStatus, reg
 // Active reports whether a multi-statement transaction is open.
 func (t *Txn) Active() bool { return t.active }
 
+// UsesEngine reports whether a transaction of a storage engine is open.
+func (t *Txn) UsesEngine() bool { return t.onDisk != nil || t.scratch != nil || t.pinned != nil }
+
 // InProgress is like Active, but is false for an implicit transaction that has used only non-transactional tables.
 // MySQL does not count that as a transaction, so the session may still change the settings of the next transaction.
 func (t *Txn) InProgress() bool {

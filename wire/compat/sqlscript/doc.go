@@ -4,6 +4,8 @@
 // Panda runs inside the test process on a new data directory, so the scripts need no MySQL, run under -short
 // and count for -coverpkg.
 //
+// A test also fails if a statement leaves a transaction, a lock or a flag behind (sql.Server.ReportLeaks).
+//
 // TestScriptsThroughViews also reads the queries of some packages through views, to check the text that a view stores.
 //
 // # Format

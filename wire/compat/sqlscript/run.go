@@ -76,6 +76,7 @@ func startPanda(t *testing.T, options ...string) string {
 	if err != nil {
 		t.Fatal(err)
 	}
+	server.ReportLeaks(t.Error)
 	t.Cleanup(func() {
 		if err := server.Close(); err != nil {
 			t.Error(err)
