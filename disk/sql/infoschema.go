@@ -82,6 +82,11 @@ func (s infoSchemaHost) TemporaryTable(schema, name string) *planner.Source {
 }
 
 func (s infoSchemaHost) Table(schema, name string) (*planner.Source, error) {
+	if schema == infoschema.Schema {
+		if t := s.infoSchema().Find(name); t != nil { // only the rows of InnoDB's tables need a privilege
+			return t, nil
+		}
+	}
 	if s.server.isVirtual(schema) {
 		return s.Find(schema, name)
 	}
