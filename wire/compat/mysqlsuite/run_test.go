@@ -153,7 +153,7 @@ func (r *run) compare(name, socket, test, result string) string {
 			report += filepath.Base(log) + ":\n" + lastLines(readText(r.t, log), 60) + "\n"
 		}
 		for suffix, text := range map[string]string{".have": have, ".want": want, ".log": report} {
-			must(r.t, os.WriteFile(filepath.Join(*results, name+suffix), []byte(text), 0o644))
+			must(r.t, os.WriteFile(filepath.Join(*results, strings.ReplaceAll(name, "/", ".")+suffix), []byte(text), 0o644))
 		}
 	}
 	return firstDifference(have, want, err)
