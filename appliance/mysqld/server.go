@@ -236,6 +236,7 @@ func (c *Config) protocol(settings mysql.Config, names *resolver, encryption *tl
 		settings.TLS = func() *tls.Config { return encryption }
 	}
 	settings.Account = c.root.account
+	settings.TempDir, _ = c.text("tmpdir")
 	mysql.OnSocketWarning(func(message string) { log.Warn("[mysql] " + message) })
 	return settings
 }

@@ -15,6 +15,7 @@ import (
 type cursor struct {
 	memory []byte // rows, each preceded by its length
 	at     int
+	dir    string // of the file
 	file   *os.File
 	writer *bufio.Writer
 	reader *bufio.Reader // reads the file, whose rows come first
@@ -37,7 +38,7 @@ func (k *cursor) add(r *result, row []values.Value) error {
 // spill writes the rows in memory to the file.
 func (k *cursor) spill() error {
 	if k.file == nil {
-		f, err := os.CreateTemp("", "panda-cursor-")
+		f, err := os.CreateTemp(k.dir, "panda-cursor-")
 		if err != nil {
 			return full(err)
 		}

@@ -120,7 +120,7 @@ func (c *conn) execute(p []byte) error {
 		if err := s.MayOpenCursor(); err != nil {
 			return err
 		}
-		r.cursor = &cursor{}
+		r.cursor = &cursor{dir: c.server.TempDir}
 	}
 	err = s.Execute(s.values, r)
 	if s.cursor = r.cursor; err != nil || r.columns == nil {

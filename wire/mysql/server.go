@@ -13,6 +13,8 @@ import (
 // A Config configures a Server.
 type Config struct {
 	Engine Engine
+	// TempDir holds the rows of large cursors. If it is empty, the system's default applies.
+	TempDir string
 	// TLS returns the current TLS configuration. If the function is nil, TLS depends on Greeting.SelfSigned.
 	TLS func() *tls.Config
 	// SelfSigned returns the configuration for Greeting.SelfSigned. The function and its result may be nil.
