@@ -2,6 +2,7 @@ package sql
 
 import (
 	"fmt"
+	"math"
 	"time"
 
 	"github.com/pandabeardb/panda/disk/binlog"
@@ -104,6 +105,7 @@ func (s *Session) Statistics() string {
 // Fields answers COM_FIELD_LIST: it sends a table's columns whose names match a pattern, with their defaults. It sends
 // no rows.
 func (s *Session) Fields(table, like string, out Output) error {
+	defer checkLeaks(s, []byte("COM_FIELD_LIST"))
 	return s.runAsStatement(nil, func() error { return s.listFields(table, like, out) })
 }
 
@@ -121,12 +123,16 @@ func (s *Session) listFields(table, like string, out Output) error {
 	if err := s.authorize(&ast.Describe{Table: &ast.TableName{Name: table}}); err != nil {
 		return err
 	}
-	p := s.newPlanner(nil)
+	defer s.locks.releaseSince(len(s.locks.owner.TransactionLocks)) // the transaction has not used the table
+	p := newCheckingPlanner(s, nil)
 	p.Privileges, p.Function = nil, s.resolveFunctionUnchecked // SHOW COLUMNS decides which columns are visible
 	plan, err := p.PlanQuery(parsed.(*ast.SelectStatement).Query)
 	if err != nil {
 		return err
 	}
+	limit, found := s.variables.SelectLimit, s.evalSession.FoundRows // the client has not sent this SHOW
+	defer func() { s.variables.SelectLimit, s.evalSession.FoundRows = limit, found }()
+	s.variables.SelectLimit = math.MaxUint64
 	shown := &admin.DefaultsCollector{ByColumn: map[string][]byte{}}
 	if err := s.showStatement().execShow(&ast.Show{What: ast.ShowColumns, Name: table, Like: likePattern(like)}, nil, shown); err != nil {
 		return err

@@ -61,7 +61,7 @@ func (s showStatement) explainPlan(q *ast.Explain, parameters []values.Value, ou
 	if s.client.GuardsExplain || q.Change != nil {
 		reader = nil
 	}
-	o := executor.ExplainOptions{Filtered: q.Extended || newer, Estimates: newer, Change: change}
+	o := executor.ExplainOptions{Filtered: q.Extended || newer, Estimates: newer, SkipsLocks: newer, Change: change}
 	if q.Partitions || newer {
 		o.Partitions = partitions.ExplainNames
 	}
@@ -168,7 +168,7 @@ func (s showStatement) explainAnalyze(q *ast.Explain, parameters []values.Value,
 
 // noteRewrittenQuery adds the note of EXPLAIN EXTENDED, which shows the query with its names resolved.
 func (s showStatement) noteRewrittenQuery(q *ast.Query, parameters []values.Value) error {
-	p := s.newPlanner(parameters)
+	p := newCheckingPlanner(s.Session, parameters)
 	p.QualifyNames = true
 	if _, err := p.PlanQuery(q); err != nil {
 		return err

@@ -134,7 +134,7 @@ func mayBeScattered(source *planner.Source) bool {
 func (r adminHost) ClientError(err error) *errno.Error { return toMySQLError(err) }
 
 func (r adminHost) Planner(parameters []values.Value) *planner.Planner {
-	return r.session.newPlanner(parameters)
+	return newCheckingPlanner(r.session, parameters)
 }
 
 func (r adminHost) Frame(p *planner.Planner, parameters []values.Value) *eval.Context {
@@ -200,6 +200,7 @@ func (s *Session) execHandler(q *ast.Handler, parameters []values.Value, out Out
 	case q.Open && h != nil:
 		return errno.New(errno.NonuniqTable, name)
 	case q.Open:
+		defer s.locks.releaseSince(len(s.locks.owner.TransactionLocks)) // the transaction has not used the table
 		opened, err := admin.OpenHandler(adminHost{s}, s.resolveSchema(q.Table.Schema), q.Table.Name)
 		if err != nil {
 			return err
@@ -245,7 +246,7 @@ func (s *Session) execAdmin(q *ast.Admin, out Output) error {
 	if ast.PropertiesOf(q).Has(ast.CommitsImplicitly) || s.txn.CommitsAfterStatement() { // reading the tables may have begun a transaction
 		err = firstError(err, s.txn.Commit())
 	}
-	if err != nil {
+	if s.txn.ActivateIfUsed(); err != nil {
 		return err
 	}
 	return s.sendRows(out, columns, rows...)

@@ -44,7 +44,7 @@ func (s *Session) Prepare(text []byte) (p *Prepared, err error) {
 		p, err = s.prepare(text)
 		return err
 	})
-	if err != nil {
+	if checkLeaks(s, text); err != nil {
 		return nil, err
 	}
 	return p, nil
@@ -100,8 +100,8 @@ func (s *Session) prepare(text []byte) (*Prepared, error) {
 
 // resolvePrepared plans a statement without running it, to find wrong names, and returns the columns of its result.
 func (s *Session) resolvePrepared(statement ast.Statement) (columns []Column, err error) {
-	p := s.newPlanner(nil)
-	p.AutoIsNull, p.Prepares = nil, true
+	p := newCheckingPlanner(s, nil)
+	p.Prepares = true
 	switch q := statement.(type) {
 	case *ast.SelectStatement:
 		var plan *planner.Query

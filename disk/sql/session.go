@@ -381,6 +381,14 @@ func (s *Session) newPlanner(parameters []values.Value) *planner.Planner {
 	return p
 }
 
+// newCheckingPlanner returns a planner whose plans do not run, but only check names and describe columns. Therefore
+// max_join_size does not apply to them, and they do not use up sql_auto_is_null.
+func newCheckingPlanner(s *Session, parameters []values.Value) *planner.Planner {
+	p := s.newPlanner(parameters)
+	p.MaxJoinSize, p.AutoIsNull = 0, nil
+	return p
+}
+
 // okStatus returns the status of a successful statement.
 func (s *Session) okStatus() *Status {
 	st := s.newStatus()

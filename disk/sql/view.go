@@ -60,7 +60,7 @@ func (s schemaChange) createView(q *ast.CreateView) error {
 	}
 	s.plans.openedTables = s.plans.openedTables[:0]
 	q = ast.Clone(q) // planning modifies the AST, which a routine or a prepared statement reuses
-	p := s.newPlanner(nil)
+	p := newCheckingPlanner(s.Session, nil)
 	p.QualifyNames = true
 	plan, err := p.PlanQuery(q.Query)
 	if err != nil {
@@ -252,7 +252,7 @@ func (s schemaChange) renameView(source *planner.Source, schema, name string, jo
 // planView plans SELECT * from a view. It checks no privileges: a user who may see the view may see its columns.
 func (s *Session) planView(source *planner.Source) (*planner.Query, error) {
 	star := &ast.Select{Items: []ast.SelectItem{{Expr: &ast.Star{}}}, From: &ast.TableName{Schema: source.Schema, Name: source.Name}}
-	p := s.newPlanner(nil)
+	p := newCheckingPlanner(s, nil)
 	p.Privileges, p.Function = nil, s.resolveFunctionUnchecked
 	return p.PlanQuery(&ast.Query{Selects: []*ast.Select{star}, All: []bool{false}})
 }

@@ -88,3 +88,15 @@ func TestWarningCountSaturates(t *testing.T) {
 		t.Errorf("have %q, want %q", got, want)
 	}
 }
+
+// A client reads the reply to COM_FIELD_LIST until it gets EOF.
+func TestEmptyFieldList(t *testing.T) {
+	c := &conn{session: &session{engine: newEngine()}}
+	r := &result{conn: c, defaults: true}
+	if err := errors.Join(r.Columns(nil), r.End(&results.Status{})); err != nil {
+		t.Fatal(err)
+	}
+	if got, want := bodies(c.out), "\xfe\x00\x00\x00\x00"; got != want {
+		t.Errorf("have %q, want %q", got, want)
+	}
+}

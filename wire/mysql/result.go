@@ -172,7 +172,7 @@ func (r *result) Row(row []values.Value) error {
 // End ends a result, with or without rows.
 func (r *result) End(s *results.Status) error {
 	c := r.conn
-	if r.columns == nil {
+	if r.columns == nil && !r.defaults {
 		return c.ok(s)
 	}
 	if r.cursor != nil {

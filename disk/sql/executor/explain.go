@@ -32,6 +32,7 @@ type explainRow struct {
 type ExplainOptions struct {
 	Filtered   bool                       // adds the column "filtered"
 	Estimates  bool                       // as in MySQL 8, "filtered" is an estimate rather than 100, and an empty "Extra" is NULL
+	SkipsLocks bool                       // const tables are read without the locks of a locking clause
 	Partitions func(*planner.Scan) string // if set, adds the column "partitions" with its results
 	Change     Change
 }
@@ -44,7 +45,7 @@ type Change struct {
 
 // Explain returns the rows of EXPLAIN for a plan. ctx is used to read const tables; if it is nil, nothing is evaluated.
 func Explain(ctx *eval.Context, plan *planner.Query, o ExplainOptions) (rows [][]values.Value) {
-	e := &explainer{frame: ctx, partitionNames: o.Partitions, explained: map[*planner.Query]bool{}}
+	e := &explainer{frame: ctx, skipsLocks: o.SkipsLocks, partitionNames: o.Partitions, explained: map[*planner.Query]bool{}}
 	e.explainQuery(plan, "SIMPLE", "PRIMARY")
 	if len(e.rows) > 1 && e.nested {
 		for i := range e.rows {
@@ -114,6 +115,7 @@ func (l *explainRow) toValues(o *ExplainOptions) []values.Value {
 // An explainer collects the EXPLAIN rows of a query and its subqueries.
 type explainer struct {
 	frame          *eval.Context
+	skipsLocks     bool
 	partitionNames func(*planner.Scan) string
 	rows           []explainRow
 	nested         bool
@@ -199,6 +201,10 @@ func (e *explainer) constTablesAreEmpty(s *planner.Select) bool {
 	defer p.end()
 	run := func() bool { return false }
 	for _, scan := range slices.Backward(scans) {
+		if t := scan.Table; e.skipsLocks {
+			defer func(lock disk.LockMode) { t.Lock = lock }(t.Lock)
+			t.Lock = disk.LockNone
+		}
 		run = p.compile(scan, run)
 	}
 	return run()

@@ -176,3 +176,17 @@ func TestPurgedGTIDsSyncTheTables(t *testing.T) {
 		}
 	}
 }
+
+func TestReadsKeepTheNextGTID(t *testing.T) {
+	s := start(t, newerFolder(t), withGTIDs...)
+	c := connect(t, s.Server, "test")
+	must(t, c, "CREATE TABLE a (id INT)")
+	for i, read := range []string{"CHECKSUM TABLE a", "UNLOCK TABLES", "HANDLER a OPEN; HANDLER a READ FIRST; HANDLER a CLOSE"} {
+		if err := run(c, fmt.Sprintf("SET gtid_next = '%s:%d'; %s; INSERT INTO a VALUES (1)", otherUUID, i+1, read)); err != nil {
+			t.Errorf("%s: %v", read, err)
+		}
+	}
+	if err := s.checkGTIDs(); err != nil {
+		t.Error(err)
+	}
+}

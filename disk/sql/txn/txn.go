@@ -247,7 +247,9 @@ func (t *Txn) RunStatement(nested bool, do func() error) error {
 		t.Abort()
 		return err
 	case t.onDisk != nil:
-		t.isolation, t.access = 0, ast.AccessUnchanged
+		if t.usedInnoDB || t.irreversible { // a read of other tables is not the "next transaction"
+			t.isolation, t.access = 0, ast.AccessUnchanged
+		}
 		t.counters.Add(variables.HandlerCommit, 1)
 	}
 	return t.commit()
@@ -270,7 +272,8 @@ func (t *Txn) ForPointRead() (onDisk disk.Transaction, ok bool) {
 }
 
 // EndEarly ends a statement that may have run its derived tables without reaching RunStatement. If the statement has
-// failed, its changes are undone, and its autocommit transaction ends.
+// failed, its changes are undone, and its autocommit transaction ends. Without autocommit, its reads have opened a
+// transaction.
 func (t *Txn) EndEarly(failure error) (err error) {
 	at := t.takeEarly(disk.Savepoint(len(t.positions)))
 	if failure != nil {
@@ -281,6 +284,7 @@ func (t *Txn) EndEarly(failure error) (err error) {
 	if t.release(at); failure != nil && t.autocommits() && t.onDisk != nil {
 		t.Abort()
 	}
+	t.ActivateIfUsed()
 	return cmp.Or(err, failure)
 }
 
