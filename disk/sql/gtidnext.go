@@ -91,7 +91,7 @@ func (l *sessionLog) runWithGTID(statement ast.Statement, parameters []values.Va
 		return s.lockAndRun(statement, parameters, out)
 	case l.isOutsideTransactions(statement):
 		err := s.lockAndRun(statement, parameters, out)
-		if l.GTID.IsZero() && !l.InMultiStatementTransaction() { // SET autocommit or UNLOCK TABLES may have committed
+		if l.GTID.IsZero() && !s.txn.Active() { // SET autocommit or UNLOCK TABLES may have committed
 			l.endGTID(false)
 		}
 		return err
@@ -133,12 +133,11 @@ func startsTransaction(statement ast.Statement) bool {
 // it runs in turn.
 func (l *sessionLog) isOutsideTransactions(statement ast.Statement) bool {
 	switch q := statement.(type) {
-	case *ast.Comment, *ast.Use, *ast.Prepare, *ast.Execute, *ast.Deallocate, *ast.CallProcedure, *ast.Describe, *ast.Explain, *ast.Help,
-		*ast.UnlockTables:
+	case *ast.Comment, *ast.Use, *ast.Prepare, *ast.Execute, *ast.Deallocate, *ast.CallProcedure, *ast.Describe, *ast.Help, *ast.UnlockTables:
 		return true
 	case *ast.Admin:
 		return q.Action == ast.AdminChecksum
-	case *ast.SetStatement, *ast.SelectStatement, *ast.Show, *ast.Do, *ast.Handler:
+	case *ast.SetStatement, *ast.SelectStatement, *ast.Show, *ast.Do, *ast.Handler, *ast.Explain:
 	default:
 		return false
 	}

@@ -200,7 +200,6 @@ func (s *Session) execHandler(q *ast.Handler, parameters []values.Value, out Out
 	case q.Open && h != nil:
 		return errno.New(errno.NonuniqTable, name)
 	case q.Open:
-		defer s.locks.releaseSince(len(s.locks.owner.TransactionLocks)) // the transaction has not used the table
 		opened, err := admin.OpenHandler(adminHost{s}, s.resolveSchema(q.Table.Schema), q.Table.Name)
 		if err != nil {
 			return err
@@ -272,10 +271,14 @@ func (s *Session) execHelp(q *ast.Help, out Output) error {
 	defer func() { s.stmt.inShow = false }()
 	var columns []Column
 	var rows [][]values.Value
+	wasIdle := !s.txn.Active()
 	err := s.inTransaction(func() (err error) {
 		columns, rows, err = admin.Help(adminHost{s}, q)
 		return err
 	})
+	if wasIdle && s.txn.Active() { // without autocommit, HELP must not open a transaction
+		err = firstError(err, s.txn.EndNonTransactional())
+	}
 	if err != nil {
 		return err
 	}

@@ -44,11 +44,11 @@ func TestDescribingKeepsNoLock(t *testing.T) {
 	g.run("BEGIN", "")
 	g.listFields("t", 2)
 	other.run("ALTER TABLE t COMMENT 'after the field list'", "")
-	g.run("HANDLER t OPEN", "")
-	g.run("HANDLER t CLOSE", "")
-	other.run("ALTER TABLE t COMMENT 'after the handler'", "")
 	g.run("EXPLAIN SELECT * FROM t WHERE id = 1 FOR UPDATE", "const")
 	other.run("SELECT * FROM t FOR UPDATE NOWAIT", "1|1")
+	g.run("BEGIN", "")
+	g.run("HANDLER t OPEN", "")
+	other.run("LOCK TABLES t WRITE", "Lock wait timeout")
 }
 
 func TestMaxJoinSizeAppliesOnlyToPlansThatRun(t *testing.T) {
@@ -69,17 +69,13 @@ func TestMaxJoinSizeAppliesOnlyToPlansThatRun(t *testing.T) {
 	g.listFields("t", 1)
 }
 
-func TestReadOfMyISAMIsNotTheNextTransaction(t *testing.T) {
+// The query reads no row of the InnoDB table.
+func TestQueryUsesUpSetTransaction(t *testing.T) {
 	g := newHouse84(t).guest("test")
 	g.run("CREATE TABLE t (n INT) ENGINE=InnoDB", "")
-	g.run("CREATE TABLE m (n INT) ENGINE=MyISAM", "")
+	g.run("CREATE TABLE m (n INT) ENGINE=MyISAM SELECT 1 n", "")
 	g.run("SET TRANSACTION READ ONLY", "")
-	g.run("SELECT * FROM m", "")
-	g.run("BEGIN", "")
-	g.run("INSERT INTO t VALUES (1)", "READ ONLY")
-	g.run("COMMIT", "")
-	g.run("SET TRANSACTION READ ONLY", "")
-	g.run("SELECT * FROM t", "")
+	g.run("SELECT * FROM m STRAIGHT_JOIN t WHERE m.n = 7", "")
 	g.run("INSERT INTO t VALUES (1)", "1 affected")
 }
 

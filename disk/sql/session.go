@@ -381,8 +381,8 @@ func (s *Session) newPlanner(parameters []values.Value) *planner.Planner {
 	return p
 }
 
-// newCheckingPlanner returns a planner whose plans do not run, but only check names and describe columns. Therefore
-// max_join_size does not apply to them, and they do not use up sql_auto_is_null.
+// newCheckingPlanner returns a planner for plans that only check names and describe columns, and for HANDLER, which stops
+// at its limit. max_join_size does not apply to them, and they do not use up sql_auto_is_null.
 func newCheckingPlanner(s *Session, parameters []values.Value) *planner.Planner {
 	p := s.newPlanner(parameters)
 	p.MaxJoinSize, p.AutoIsNull = 0, nil

@@ -72,7 +72,7 @@ func selectedColumn(s Session, source *planner.Source, expression string) (disk.
 	p := s.Planner(nil)
 	fixed := *p.Session
 	fixed.Mode, fixed.Limits.DivPrecisionIncrement = fixed.Mode&^eval.ModeNoUnsignedSubtraction, divisionDigits
-	p.Session, p.MaxJoinSize, p.Variable = &fixed, 0, nil
+	p.Session, p.Variable = &fixed, nil
 	e, err := source.Expressions.Get(expression, p.Session.Personality)
 	if err != nil {
 		return disk.Column{}, err

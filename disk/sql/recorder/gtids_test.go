@@ -190,3 +190,11 @@ func TestReadsKeepTheNextGTID(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestUnlockTablesReleasesTheGTIDThatItCommits(t *testing.T) {
+	s := start(t, newerFolder(t), withGTIDs...)
+	c := connect(t, s.Server, "test")
+	must(t, c, "CREATE TABLE a (id INT)")
+	must(t, c, "SET autocommit = 0; LOCK TABLES a WRITE; COMMIT; SET gtid_next = '"+otherUUID+":1'; INSERT INTO a VALUES (1); UNLOCK TABLES")
+	must(t, c, "SET gtid_next = AUTOMATIC")
+}

@@ -247,9 +247,7 @@ func (t *Txn) RunStatement(nested bool, do func() error) error {
 		t.Abort()
 		return err
 	case t.onDisk != nil:
-		if t.usedInnoDB || t.irreversible { // a read of other tables is not the "next transaction"
-			t.isolation, t.access = 0, ast.AccessUnchanged
-		}
+		t.isolation, t.access = 0, ast.AccessUnchanged
 		t.counters.Add(variables.HandlerCommit, 1)
 	}
 	return t.commit()
