@@ -211,15 +211,12 @@ func TestRefusedForeignKeyIsNotLogged(t *testing.T) {
 // A refused change makes the replica log the whole container. A crash must not leave only some of its parts, so they
 // belong to one group, however often the log's writer closes groups.
 func TestRefusedContainerIsLoggedInOneGroup(t *testing.T) {
-	r, store := newReceiver(t, func(env *Env) {
+	r, _ := newReceiverWithLimit(t, 8*partBytesMax, func(env *Env) {
 		env.Store.UseObjects(object.NewKeeper(env.Store, object.NewShared(), 1))
 		env.HasLog = true
 		env.Stream.Log(func() {})
 		env.Router.Store(ownedBy(slotOfA, 1, 2))
 	})
-	if err := store.SetLimit(8 * partBytesMax); err != nil {
-		t.Fatal(err)
-	}
 	apply := func(kind record.Kind, seq uint64, steps []byte) string {
 		b := record.Append(nil, &record.Record{Kind: kind, Type: record.TypePacked, Stamp: seq<<slotBits | uint64(slotOfA), Key: []byte("a"), Value: append([]byte{byte(object.TypeHash), 0}, steps...)})
 		return play(r, frame(frameRecords, b), len(b)+frameHead)

@@ -19,7 +19,13 @@ const nowMS = 1_800_000_000_000
 // newReceiver returns a node that owns nothing, and its store.
 func newReceiver(t testing.TB, configure ...func(*Env)) (*Replicator, *slab.Store) {
 	t.Helper()
-	store, err := slab.New(slab.Config{LimitBytes: slab.MinLimit, Loops: 1, StartMS: nowMS, Evict: true})
+	return newReceiverWithLimit(t, slab.MinLimit, configure...)
+}
+
+// newReceiverWithLimit is for tests that need more memory, because a race build cannot raise a store's limit.
+func newReceiverWithLimit(t testing.TB, limitBytes int64, configure ...func(*Env)) (*Replicator, *slab.Store) {
+	t.Helper()
+	store, err := slab.New(slab.Config{LimitBytes: limitBytes, Loops: 1, StartMS: nowMS, Evict: true})
 	if err != nil {
 		t.Fatal(err)
 	}
