@@ -90,6 +90,7 @@ func (n *Node) reconcileMembers() {
 	ctx, cancel := context.WithTimeout(context.Background(), rpcTimeout)
 	defer cancel()
 	var vanished []route.NodeID
+	before := n.State()
 	refuses, released := map[route.NodeID]int64{}, map[route.NodeID]bool{} // `refuses` maps each node that refuses connections to the generation of its dead process
 	for _, m := range n.State().Members {
 		if hasDrained(n.State(), &m) {
@@ -106,6 +107,7 @@ func (n *Node) reconcileMembers() {
 	}
 	dead, _ := n.deadIncarnations(nil)
 	_, err := n.update(ctx, func(s *topology.State) error {
+		vanished := notRestartedSince(before, s, vanished)
 		noteEvictions(s, peers)
 		s.MarkDown(stillRegistered(s, dead)...)
 		for _, m := range slices.Clone(s.Members) {

@@ -166,6 +166,7 @@ func handleReturned(n *Node, ctx context.Context, args json.RawMessage) (any, er
 	if err := json.Unmarshal(args, &now); err != nil {
 		return nil, err
 	}
+	before := n.State()
 	vanished := n.vanished(ctx)
 	dead, known := n.deadIncarnations(vanished)
 	if !known {
@@ -175,7 +176,7 @@ func handleReturned(n *Node, ctx context.Context, args json.RawMessage) (any, er
 		if m := s.Member(now.ID); m != nil && m.Generation != now.Generation {
 			s.MarkDown(append(stillRegistered(s, dead), m.ID)...)
 			m.Address = cmp.Or(now.Address, m.Address) // another member may have the former address now
-			now.register(s, vanished)
+			now.register(s, notRestartedSince(before, s, vanished))
 		}
 		return nil
 	})
@@ -242,6 +243,15 @@ func stillRegistered(s *topology.State, dead []incarnation) (list []route.NodeID
 		}
 	}
 	return list
+}
+
+// notRestartedSince omits the members that have registered another process between two states. What was learned about
+// their earlier process, such as that it has vanished, does not apply to the new one.
+func notRestartedSince(before, s *topology.State, ids []route.NodeID) []route.NodeID {
+	return slices.DeleteFunc(slices.Clone(ids), func(id route.NodeID) bool {
+		old, m := before.Member(id), s.Member(id)
+		return old != nil && m != nil && old.Generation != m.Generation
+	})
 }
 
 // probeTimeout is the timeout for checking whether a node's process exists.
@@ -728,7 +738,11 @@ func (n *Node) ReportSynced(ctx context.Context, c *topology.Copy) error {
 }
 
 // ReportStale reports that a follower has missed changes. When it returns, this node's table includes that report.
+// A restarted process cannot report others until it is registered, because their copies may be better than its own.
 func (n *Node) ReportStale(ctx context.Context, c *topology.Copy) error {
+	if m := n.State().Member(n.Self()); m != nil && m.ID != c.To && m.Generation != n.Generation() {
+		return errors.New("the voters have not yet registered this process")
+	}
 	var epoch uint64 // stays 0 if the voter runs an older version, which returns no epoch
 	if err := n.callVoter(ctx, "missed", c, &epoch); err != nil {
 		return err

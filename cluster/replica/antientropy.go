@@ -136,6 +136,9 @@ func (r *Replicator) check(ctx context.Context, only *slotSet) (Comparison, erro
 	if table == nil {
 		return Comparison{Evicting: []route.NodeID{}}, nil
 	}
+	if table.Epoch < r.ownership.registeredIn.Load() { // the replicas may have the better copies
+		return Comparison{Evicting: []route.NodeID{}}, errUnregistered
+	}
 	first, err := r.compare(ctx, r.slotsByFollower(table, only))
 	if err != nil || first.Different == 0 {
 		return first.Comparison, err
@@ -271,6 +274,8 @@ type doneSignal chan struct{}
 func (a doneSignal) Wake(int) { close(a) }
 
 var errNoLease = errors.New("this node cannot reach the voters, so its slots may have another owner")
+
+var errUnregistered = errors.New("this node has just restarted, and the voters have not yet decided which copies are current; try again")
 
 var errDied = errors.New("a node has died meanwhile; repeat the comparison for the remaining replicas")
 

@@ -2,10 +2,12 @@ package replica
 
 import (
 	"encoding/binary"
+	"errors"
 	"runtime"
 	"slices"
 	"testing"
 
+	"github.com/pandabeardb/panda/cluster/topology"
 	"github.com/pandabeardb/panda/disk/dio/diotest"
 	"github.com/pandabeardb/panda/disk/persist"
 	"github.com/pandabeardb/panda/slab"
@@ -247,5 +249,19 @@ func TestRefusedContainerIsLoggedInOneGroup(t *testing.T) {
 	}
 	if cut(); <-reply == replyApplied || len(groups) != 1 || groups[0] < 2 {
 		t.Errorf("the groups have %v records", groups)
+	}
+}
+
+// A restarted owner may have lost keys. If it compared its slots, it would drop the replicas that still have them.
+func TestRestartedOwnerComparesNothingUntilItIsRegistered(t *testing.T) {
+	n := newStepped(t, 1)
+	n.env.Generation = 7
+	n.next(func(*topology.State) {})
+	if _, err := n.Check(t.Context()); !errors.Is(err, errUnregistered) {
+		t.Errorf("before the registration: %v", err)
+	}
+	n.next(func(s *topology.State) { s.MarkUp(1, 7, true) })
+	if _, err := n.Check(t.Context()); err != nil {
+		t.Errorf("after the registration: %v", err)
 	}
 }
