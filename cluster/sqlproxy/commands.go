@@ -117,12 +117,12 @@ type statement struct {
 }
 
 func (s *session) Prepare(text []byte) (mysql.Statement, error) {
-	s.lastStatement++
-	r, err := s.do(request{op: opPrepare, text: text, statement: s.lastStatement}, nil)
+	id := s.lastStatement.Add(1)
+	r, err := s.do(request{op: opPrepare, text: text, statement: id}, nil)
 	if err != nil {
 		return nil, err
 	}
-	return &statement{s, s.lastStatement, bytes.Clone(r.text), firstWord(text), r.parameters, bytes.Clone(r.types), r.columns, r.noCursor}, nil
+	return &statement{s, id, bytes.Clone(r.text), firstWord(text), r.parameters, bytes.Clone(r.types), r.columns, r.noCursor}, nil
 }
 
 func (p *statement) Parameters() int           { return p.parameters }

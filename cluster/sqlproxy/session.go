@@ -56,7 +56,7 @@ type session struct {
 
 	request        request
 	relay          relay
-	lastStatement  uint64
+	lastStatement  atomic.Uint64
 	received, sent uint64         // byte counts that have not been reported yet
 	rowCount       rowCountChange // not yet part of the image
 }

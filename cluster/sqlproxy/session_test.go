@@ -143,7 +143,7 @@ func testStatementIDs(_ *testing.T, c *testCluster, conn *client) {
 	id, _ := strconv.ParseUint(conn.query("SELECT CONNECTION_ID()"), 10, 64)
 	f := c.fronts[id/idsPerNode]
 	f.mu.Lock()
-	f.sessions[id].lastStatement += 1<<32 - 1
+	f.sessions[id].lastStatement.Add(1<<32 - 1)
 	f.mu.Unlock()
 	conn.expectPrepared(conn.prepare("SELECT 'new'"), "new")
 	conn.expectPrepared(old, "old")
