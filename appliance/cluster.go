@@ -157,7 +157,7 @@ func (n *Node) openForward() error {
 	p, m := &n.clusterPart, n.member
 	f, err := forward.New(forward.Env{
 		Loops: n.config.Loops, Router: &m.Router, Self: m.Self, Others: m.Serving, Dial: n.dialNode, Resume: n.net.ResumeOne,
-		Ready: p.replica.Ready, Nudge: n.net.Nudge, HasQuorum: m.HasQuorum, RedisName: n.redis.commandName,
+		Ready: p.replica.Ready, IsIncomplete: m.HasIncompleteData, Nudge: n.net.Nudge, HasQuorum: m.HasQuorum, RedisName: n.redis.commandName,
 		Open: func(p forward.Protocol, loop int, peer wire.Peer) wire.Session {
 			return n.memcache.OpenAs(memcacheProtocols[p], loop, peer)
 		},
@@ -215,7 +215,7 @@ func (n *Node) openReplica(m *member.Node) func(*topology.State) func() {
 		Dial: func(ctx context.Context, id route.NodeID) (net.Conn, error) { return dialMember(ctx, m, id) }, WaitTurns: p.turns.ended, WaitWoken: p.turns.woken, Wake: n.wakeWaiting, WakeLoop: n.net.Wake, ReportSynced: n.reportSynced, ReportStale: m.ReportStale, Yield: m.Yield, Log: n.log,
 	}
 	env.Redeliver, env.MinCopies, env.RefuseWrites = n.redeliver, n.config.Cluster.MinCopies, n.refuseWrites
-	env.NeedsCluster = n.needsCluster()
+	env.NeedsCluster, env.IsIncomplete = n.needsCluster(), m.HasIncompleteData
 	env.Receipt, env.AllKeepMembers = n.receipt, m.AllKeepMembers
 	env.DatabasesChanged = func() { n.objects.SetDatabases(n.store.Databases()) }
 	if t := n.tier; t != nil {
@@ -330,10 +330,11 @@ func (n *Node) closeCluster() error {
 // resignMax is how long a stopping node waits for others to take over its slots.
 const resignMax = 30 * time.Second
 
-// resign hands the node's slots over before its loops end, so that no client notices.
+// resign hands the node's slots over before its loops end, so that no client notices. An unregistered process does not
+// resign: after an outage of all nodes the others still count as up, and they may have lost the keys that it has.
 func (n *Node) resign() {
 	m := n.member
-	if m == nil || len(m.Others()) == 0 {
+	if m == nil || len(m.Others()) == 0 || m.IsUnregistered() {
 		return
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), resignMax)

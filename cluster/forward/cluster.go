@@ -42,6 +42,9 @@ type Env struct {
 
 	OldDialect bool // the node speaks memcached's old dialect
 	BodyMax    int  // the longest request that is buffered until it is complete
+
+	// IsIncomplete reports whether this restarted node has lost keys that other nodes may still have. It may be nil.
+	IsIncomplete func() bool
 }
 
 // Cluster holds the state shared by a node's sessions.

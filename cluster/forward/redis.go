@@ -356,13 +356,16 @@ func (s *redisSession) abortExec(text string, out *wire.Out) {
 }
 
 // redirect returns MOVED or another error if this node does not serve a request's keys. It returns "" if this node
-// serves them, or if the request has no keys.
+// serves them. A request without keys is refused only if it would take incomplete data for complete.
 func (s *redisSession) redirect(row *command.Spec, args [][]byte) string {
 	table := s.cluster.env.Router.Load()
 	if table == nil || !row.ArityOK(len(args)) {
 		return ""
 	}
 	if s.keys, _ = row.AppendKeys(s.keys[:0], args); len(s.keys) == 0 {
+		if isIncomplete := s.cluster.env.IsIncomplete; isIncomplete != nil && coversAllKeys(row.Name) && isIncomplete() {
+			return redisLater
+		}
 		return ""
 	}
 	slot := route.Slot(args[s.keys[0].Arg])
@@ -376,6 +379,15 @@ func (s *redisSession) redirect(row *command.Spec, args [][]byte) string {
 		s.execSlots = append(s.execSlots, slot)
 	}
 	return answer
+}
+
+// coversAllKeys reports whether a command lists, counts, copies or deletes all keys of the node.
+func coversAllKeys(name string) bool {
+	switch name {
+	case "scan", "keys", "dbsize", "sync", "psync", "flushall", "flushdb":
+		return true
+	}
+	return false
 }
 
 // redirectExec is like redirect for EXEC. A slot may have moved since its keys were watched or queued.

@@ -60,3 +60,20 @@ func (n *Node) describeReturn(self *identity) returnRequest {
 	}
 	return r
 }
+
+// IsUnregistered reports whether this is a restarted process that the voters have not recorded yet.
+func (n *Node) IsUnregistered() bool {
+	m := n.State().Member(n.Self())
+	return m != nil && m.Generation != n.Generation()
+}
+
+// HasIncompleteData reports whether this process has a salvaged or emptied data directory, and the voters have not yet
+// decided which node has the better copy.
+func (n *Node) HasIncompleteData() bool {
+	self := n.self.Load()
+	if self == nil || n.config.DataOwner == nil || !n.IsUnregistered() {
+		return false
+	}
+	r := n.describeReturn(self)
+	return !r.Keeps && !r.Snapshots
+}

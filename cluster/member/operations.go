@@ -300,8 +300,8 @@ func restoreIfLost(s *topology.State, id route.NodeID) {
 	}
 }
 
-// announceRestart reports this new process to the voters at once. The process executes no requests until the voters
-// have recorded it. The caller holds n.membership.
+// announceRestart reports this new process to the voters at once. The process keeps its replicated slots closed until
+// the voters have recorded it; see replica.restartMax for the exception. The caller holds n.membership.
 func (n *Node) announceRestart() {
 	m := n.State().Member(n.Self())
 	if m == nil || m.Generation == n.Generation() {
@@ -740,7 +740,7 @@ func (n *Node) ReportSynced(ctx context.Context, c *topology.Copy) error {
 // ReportStale reports that a follower has missed changes. When it returns, this node's table includes that report.
 // A restarted process cannot report others until it is registered, because their copies may be better than its own.
 func (n *Node) ReportStale(ctx context.Context, c *topology.Copy) error {
-	if m := n.State().Member(n.Self()); m != nil && m.ID != c.To && m.Generation != n.Generation() {
+	if c.To != n.Self() && n.IsUnregistered() {
 		return errors.New("the voters have not yet registered this process")
 	}
 	var epoch uint64 // stays 0 if the voter runs an older version, which returns no epoch

@@ -317,7 +317,7 @@ func (o *ownership) failOverOverdue() {
 // releaseTimeout returns how long a slot may stay closed. mu is held.
 func (o *ownership) releaseTimeout(slot uint16) time.Duration {
 	switch who := o.latest.Member(o.previousOwner[slot]); {
-	case o.restarted && o.env.Leased != nil:
+	case o.restarted && (o.env.Leased != nil || o.env.IsIncomplete != nil && o.env.IsIncomplete()):
 		return math.MaxInt64
 	case o.restarted:
 		return restartMax

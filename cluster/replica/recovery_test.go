@@ -6,6 +6,7 @@ import (
 	"runtime"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/pandabeardb/panda/cluster/topology"
 	"github.com/pandabeardb/panda/disk/dio/diotest"
@@ -263,5 +264,18 @@ func TestRestartedOwnerComparesNothingUntilItIsRegistered(t *testing.T) {
 	n.next(func(s *topology.State) { s.MarkUp(1, 7, true) })
 	if _, err := n.Check(t.Context()); err != nil {
 		t.Errorf("after the registration: %v", err)
+	}
+}
+
+func TestIncompleteOwnerWaitsForTheVoters(t *testing.T) {
+	n := newStepped(t, 1, 2)
+	n.env.Generation = 7
+	n.next(func(*topology.State) {})
+	if have := n.ownership.releaseTimeout(slotOfA); have != restartMax {
+		t.Errorf("an intact owner waits for %s", have)
+	}
+	n.env.IsIncomplete = func() bool { return true }
+	if have := n.ownership.releaseTimeout(slotOfA); have < time.Hour {
+		t.Errorf("an incomplete owner waits for %s", have)
 	}
 }

@@ -34,7 +34,7 @@ const (
 	livingMax = 15 * time.Second
 
 	// restartMax is how long a restarted process waits for the voters to record that it has lost its memory. After that
-	// it serves the data that it has, except at level quorum.
+	// it serves the data that it has, except at level quorum or with Env.IsIncomplete.
 	restartMax = 15 * time.Second
 
 	// sequencesAhead is an upper bound on the number of changes that a dead owner may have made to one slot without
@@ -82,6 +82,9 @@ type Env struct {
 	// Leased reports whether this node holds its lease, which guarantees that its view of its slots is current. It is
 	// nil if no lease is needed.
 	Leased func() bool
+
+	// IsIncomplete reports whether this restarted process has lost a part of its stored keys. It may be nil.
+	IsIncomplete func() bool
 
 	// Confirmed is the barrier for replies that wait for all replicas. It is nil if no reply waits. OnConfirmed is
 	// called when the barrier advances. Cut closes the connections with waiting replies after other nodes have taken
