@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -157,7 +158,7 @@ func (n *Node) openForward() error {
 	p, m := &n.clusterPart, n.member
 	f, err := forward.New(forward.Env{
 		Loops: n.config.Loops, Router: &m.Router, Self: m.Self, Others: m.Serving, Dial: n.dialNode, Resume: n.net.ResumeOne,
-		Ready: p.replica.Ready, IsIncomplete: m.HasIncompleteData, Nudge: n.net.Nudge, HasQuorum: m.HasQuorum, RedisName: n.redis.commandName,
+		Ready: p.replica.Ready, IsIncomplete: func() bool { return m.IsUnregistered() && m.StartedIncomplete() }, Nudge: n.net.Nudge, HasQuorum: m.HasQuorum, RedisName: n.redis.commandName,
 		Open: func(p forward.Protocol, loop int, peer wire.Peer) wire.Session {
 			return n.memcache.OpenAs(memcacheProtocols[p], loop, peer)
 		},
@@ -215,7 +216,7 @@ func (n *Node) openReplica(m *member.Node) func(*topology.State) func() {
 		Dial: func(ctx context.Context, id route.NodeID) (net.Conn, error) { return dialMember(ctx, m, id) }, WaitTurns: p.turns.ended, WaitWoken: p.turns.woken, Wake: n.wakeWaiting, WakeLoop: n.net.Wake, ReportSynced: n.reportSynced, ReportStale: m.ReportStale, Yield: m.Yield, Log: n.log,
 	}
 	env.Redeliver, env.MinCopies, env.RefuseWrites = n.redeliver, n.config.Cluster.MinCopies, n.refuseWrites
-	env.NeedsCluster, env.IsIncomplete = n.needsCluster(), m.HasIncompleteData
+	env.NeedsCluster, env.IsIncomplete = n.needsCluster(), sync.OnceValue(m.StartedIncomplete)
 	env.Receipt, env.AllKeepMembers = n.receipt, m.AllKeepMembers
 	env.DatabasesChanged = func() { n.objects.SetDatabases(n.store.Databases()) }
 	if t := n.tier; t != nil {
@@ -334,12 +335,15 @@ const resignMax = 30 * time.Second
 // resign: after an outage of all nodes the others still count as up, and they may have lost the keys that it has.
 func (n *Node) resign() {
 	m := n.member
-	if m == nil || len(m.Others()) == 0 || m.IsUnregistered() {
+	if m == nil || len(m.Others()) == 0 {
+		return
+	}
+	defer m.EndLease()
+	if m.IsUnregistered() {
 		return
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), resignMax)
 	defer cancel()
-	defer m.EndLease()
 	if err := m.Resign(ctx); err != nil {
 		n.log.Warn("the other nodes did not take over this node's slots in time", "error", err)
 		return

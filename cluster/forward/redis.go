@@ -253,7 +253,7 @@ func (s *redisSession) dispatch(args [][]byte, out *wire.Out) {
 		s.beginRouting()
 	}
 	row := s.localSession.Command(args)
-	relays := row != nil && (s.proxy || !s.multi && (row.Name == "publish" || row.Name == "dbsize")) // Redis Cluster broadcasts PUBLISH, too
+	relays := row != nil && (s.proxy || !s.multi && (row.Name == "publish" || row.Name == "dbsize" && !s.lacksKeys())) // Redis Cluster broadcasts PUBLISH, too
 	if relays && s.localSession.Known() && s.tryRelay(row, args, out) {
 		s.localSession.NoteRelayed(row, args)
 		return
@@ -363,7 +363,7 @@ func (s *redisSession) redirect(row *command.Spec, args [][]byte) string {
 		return ""
 	}
 	if s.keys, _ = row.AppendKeys(s.keys[:0], args); len(s.keys) == 0 {
-		if isIncomplete := s.cluster.env.IsIncomplete; isIncomplete != nil && coversAllKeys(row.Name) && isIncomplete() {
+		if coversAllKeys(row.Name) && s.lacksKeys() {
 			return redisLater
 		}
 		return ""
@@ -379,6 +379,11 @@ func (s *redisSession) redirect(row *command.Spec, args [][]byte) string {
 		s.execSlots = append(s.execSlots, slot)
 	}
 	return answer
+}
+
+// lacksKeys calls Env.IsIncomplete.
+func (s *redisSession) lacksKeys() bool {
+	return s.cluster.env.IsIncomplete != nil && s.cluster.env.IsIncomplete()
 }
 
 // coversAllKeys reports whether a command lists, counts, copies or deletes all keys of the node.

@@ -77,6 +77,8 @@ func TestRedisClusterClientsAreRedirected(t *testing.T) {
 	c.expect(lines("SET {b} 1", "SET {c} 2", "MGET {b} {c}", "GET {a}"), redisOK+moved+redisCross+redisDown) // node 3 has no address
 	r.nodes[1].closed.Store(true)
 	c.expect(lines("GET {b}"), redisLater)
+	r.nodes[1].incomplete.Store(true)
+	c.expect(lines("SCAN 0", "DBSIZE", "PING"), redisLater+redisLater+lines("+PONG"))
 }
 
 func TestRedisClientCachingEndsWithAnyRequest(t *testing.T) {

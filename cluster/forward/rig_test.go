@@ -56,6 +56,7 @@ type node struct {
 	wakeLinks   func()                      // resumes the blocked requests of other nodes
 	dial        atomic.Pointer[link.Dialer] // replaces the dialer for connections to this node; if nil, connections succeed
 	closed      atomic.Bool                 // the node serves none of its slots
+	incomplete  atomic.Bool
 	lacksCopies atomic.Bool                 // the node refuses writes
 	refuses     atomic.Pointer[func() bool] // if set, called on the node's loop whenever it decides whether it serves a slot
 
@@ -129,7 +130,7 @@ func (r *rig) assemble(id route.NodeID) *netio.Server {
 	owns := func(slot uint16) bool { return n.router.Load().Owner(slot) == id && n.isOpen() }
 	openMemcache := func(loop int, peer wire.Peer) wire.Session { return mc.OpenAs(memcache.ProtocolAuto, loop, peer) }
 	env := Env{
-		Loops: 1, Router: &n.router, Self: func() route.NodeID { return id }, Dial: r.dialNode, Ready: owns, Resume: server.ResumeOne, Nudge: server.Nudge,
+		Loops: 1, Router: &n.router, Self: func() route.NodeID { return id }, Dial: r.dialNode, Ready: owns, IsIncomplete: n.incomplete.Load, Resume: server.ResumeOne, Nudge: server.Nudge,
 		Others: func() []route.NodeID {
 			return slices.DeleteFunc([]route.NodeID{1, 2, 3}, func(other route.NodeID) bool { return other == id })
 		},

@@ -67,11 +67,11 @@ func (n *Node) IsUnregistered() bool {
 	return m != nil && m.Generation != n.Generation()
 }
 
-// HasIncompleteData reports whether this process has a salvaged or emptied data directory, and the voters have not yet
-// decided which node has the better copy.
-func (n *Node) HasIncompleteData() bool {
+// StartedIncomplete reports whether this process has found a data directory that may lack some of the member's keys,
+// such as a salvaged or emptied one. That matters until the voters have registered the process.
+func (n *Node) StartedIncomplete() bool {
 	self := n.self.Load()
-	if self == nil || n.config.DataOwner == nil || !n.IsUnregistered() {
+	if self == nil || n.config.DataOwner == nil {
 		return false
 	}
 	r := n.describeReturn(self)

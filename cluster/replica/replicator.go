@@ -83,7 +83,8 @@ type Env struct {
 	// nil if no lease is needed.
 	Leased func() bool
 
-	// IsIncomplete reports whether this restarted process has lost a part of its stored keys. It may be nil.
+	// IsIncomplete reports whether this process has started without some of its stored keys. It is asked only before the
+	// registration, and its answer must not change. It may be nil.
 	IsIncomplete func() bool
 
 	// Confirmed is the barrier for replies that wait for all replicas. It is nil if no reply waits. OnConfirmed is
