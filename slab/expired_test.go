@@ -5,6 +5,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/pandabeardb/panda/slab/pages"
 )
 
 // isStored reports whether a key has an item, even an expired one.
@@ -102,6 +104,9 @@ func TestTierKeepsValuesThatAwaitTheirOwner(t *testing.T) {
 
 // Recovery keeps expired keys as long as an overdraft has room for them, and then removes them instead of failing.
 func TestRecoveryKeepsExpiredKeysWhileTheyFit(t *testing.T) {
+	if !pages.Growable {
+		t.Skip("in a race build, the arena has no room for an overdraft")
+	}
 	s := newStore(t, Config{LimitBytes: 2 << 20, CapacityBytes: 8 << 20, Loops: 1, Evict: true})
 	h := s.Handle(0)
 	s.SetRecovering(true)
