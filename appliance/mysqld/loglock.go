@@ -74,7 +74,7 @@ func (c *Config) claimLog(kind logKind, lockFile string) error {
 	if owner := ownerOfLog(lockFile); owner != "" {
 		if c.isDataDir(owner) {
 			return nil
-		} else if _, err := os.Stat(filepath.Join(owner, "mysql")); err == nil {
+		} else if c.isOtherDataDir(owner) {
 			return fmt.Errorf("the %s belongs to the data directory %s. If you have moved that directory here, remove %s. For a trial, %s", kind.name, owner, lockFile, kind.trialAdvice())
 		}
 	}

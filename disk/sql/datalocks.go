@@ -7,7 +7,6 @@ import (
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/sql/ast"
-	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/mdl"
 	"github.com/pandabeardb/panda/disk/sql/planner"
 	"github.com/pandabeardb/panda/disk/sql/recorder"
@@ -136,7 +135,7 @@ func (l *tableLocks) acquireRequested(priority mdl.Priority) (err error) {
 	l.owner.Yields, l.owner.Priority, l.owner.Waited = true, priority, false
 	for i := 0; i < len(l.data.requests) && err == nil; i++ {
 		err = l.acquireData(&l.data.requests[i])
-		if e, ok := err.(*errno.Error); ok && e.Code == errno.LockDeadlock && i > 0 {
+		if i > 0 && mdl.IsDeadlock(err) {
 			l.releaseData()
 			i, err = -1, nil
 		}
@@ -144,7 +143,7 @@ func (l *tableLocks) acquireRequested(priority mdl.Priority) (err error) {
 	l.countWait()
 	clear(l.data.requests)
 	l.owner.Yields, l.owner.Priority, l.data.requests = false, 0, l.data.requests[:0]
-	return l.escalateDeadlock(err)
+	return err
 }
 
 func (l *tableLocks) acquireData(r *dataRequest) error {
@@ -178,7 +177,7 @@ func (l *tableLocks) lockNonTransactional(source *planner.Source) error {
 func (l *tableLocks) lockOneTable(source *planner.Source, mode mdl.Mode) error {
 	for _, name := range tablecache.NamesWithChildren(source) {
 		if err := l.manager.Acquire(&l.owner, mdl.DataPrefix+name, mode, &l.owner.DataLocks); err != nil {
-			return l.escalateDeadlock(err)
+			return err
 		}
 	}
 	return nil

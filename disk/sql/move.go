@@ -170,7 +170,7 @@ func (s *Session) passGateOf(database string) error {
 	if d == nil || d.database != database || slices.Contains(s.locks.gates, d.gate) {
 		return nil
 	}
-	return s.locks.escalateDeadlock(s.locks.manager.Acquire(&s.locks.owner, d.gate, mdl.SharedRead, &s.locks.gates))
+	return s.locks.manager.Acquire(&s.locks.owner, d.gate, mdl.SharedRead, &s.locks.gates)
 }
 
 // holdsEvents reports whether the events of a database must not start on this server now.

@@ -98,7 +98,7 @@ func (d *departure) waitUntil(deadline time.Time, wait func() error) error {
 	defer func(before time.Duration) { v.TableLockWait = before }(v.TableLockWait)
 	v.TableLockWait = time.Until(deadline)
 	err := wait()
-	if e, ok := err.(*errno.Error); ok && (e.Code == errno.LockWaitTimeout || e.Code == errno.LockDeadlock) {
+	if e, ok := err.(*errno.Error); ok && e.Code == errno.LockWaitTimeout || mdl.IsDeadlock(err) {
 		return errInUse
 	}
 	return err

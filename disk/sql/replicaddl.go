@@ -258,7 +258,7 @@ func (l *sessionLog) TakeCascades() ([]disk.CascadedChange, error) {
 		}
 		var held []string
 		if err := s.locks.manager.Acquire(&s.locks.owner, cascadesLock(c.Table), mdl.SharedRead, &held); err != nil {
-			return nil, s.locks.escalateDeadlock(err)
+			return nil, err
 		}
 		s.locks.manager.Release(&s.locks.owner, &held)
 		seen = append(seen, c.Table)

@@ -206,9 +206,9 @@ func (s *Server) Connect(c *Client, hangUp func()) (*Session, error) {
 	session.calls.warn = session.evalSession.Warn
 	session.evalSession.CurrentRole = func() string { return session.securityContext().CurrentRole() }
 	session.syncEvalSession()
-	session.locks.counters, session.locks.servesClient = session.counters, !c.worksForServer()
+	session.locks.counters, session.locks.owner.AbortsOnDeadlock = session.counters, !c.worksForServer()
 	session.locks.owner.QueuesForWrites = !c.AllPrivileges
-	if s.Personality().FavorsDDL() && session.locks.servesClient {
+	if s.Personality().FavorsDDL() && !c.worksForServer() {
 		session.locks.owner.FavorsDDL, session.locks.owner.IsInRowLockCycle = true, func() bool { return s.isInRowLockCycle(c.ID) }
 	}
 	session.locks.owner.WaitLimit = func() (time.Duration, <-chan struct{}) {

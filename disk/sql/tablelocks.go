@@ -4,7 +4,6 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/mdl"
 	"github.com/pandabeardb/panda/disk/sql/planner"
@@ -21,7 +20,6 @@ type tableLocks struct {
 	last               struct{ schema, name, key string } // see keyOf
 	data               dataLocks
 	counters           *variables.SessionStatus
-	servesClient       bool // the server's own sessions handle their deadlocks themselves
 
 	gates       []string                  // gate locks of the moving databases that the session uses
 	checkSchema func(schema string) error // called after a database was locked; may be nil
@@ -44,16 +42,7 @@ func (l *tableLocks) acquire(key string, mode mdl.Mode) error {
 
 func (l *tableLocks) acquireUncounted(key string, mode mdl.Mode) error {
 	l.owner.Waited = false
-	return l.escalateDeadlock(l.manager.Acquire(&l.owner, key, mode, &l.owner.TransactionLocks))
-}
-
-// escalateDeadlock makes a deadlock roll back a client's whole transaction, which the client will repeat. MySQL does so
-// since 5.5.34.
-func (l *tableLocks) escalateDeadlock(err error) error {
-	if e, ok := err.(*errno.Error); ok && e.Code == errno.LockDeadlock && l.servesClient {
-		return disk.ErrDeadlock
-	}
-	return err
+	return l.manager.Acquire(&l.owner, key, mode, &l.owner.TransactionLocks)
 }
 
 // countLock counts the last request in Table_locks_immediate or Table_locks_waited.
@@ -76,7 +65,7 @@ func (l *tableLocks) acquireForStatement(key string, mode mdl.Mode) error {
 }
 
 func (l *tableLocks) acquireGlobalIntention() error {
-	return l.escalateDeadlock(l.manager.AcquireGlobalIntention(&l.owner))
+	return l.manager.AcquireGlobalIntention(&l.owner)
 }
 
 func (l *tableLocks) releaseStatement() {

@@ -68,6 +68,9 @@ type Owner struct {
 	// FavorsDDL means that the owner lets a waiting change of a definition go first even within a transaction, and that its
 	// own DDL is the last choice for a deadlock's victim.
 	FavorsDDL bool
+	// AbortsOnDeadlock means that a deadlock rolls back the owner's whole transaction, as in MySQL since 5.5.34. Its request
+	// then fails with disk.ErrDeadlock. The server's own sessions get error 1213, and handle it themselves.
+	AbortsOnDeadlock bool
 	// IsInRowLockCycle, which may be nil, reports whether the owner's wait is part of a cycle through row locks. It is called
 	// at intervals during the wait, without Manager.mu.
 	IsInRowLockCycle func() bool
@@ -75,6 +78,19 @@ type Owner struct {
 	Waited bool
 
 	private privateLocks
+}
+
+func (h *Owner) deadlockError() error {
+	if h.AbortsOnDeadlock {
+		return disk.ErrDeadlock
+	}
+	return errno.New(errno.LockDeadlock)
+}
+
+// IsDeadlock reports whether a request has failed because its owner was the victim of a deadlock.
+func IsDeadlock(err error) bool {
+	e, ok := err.(*errno.Error)
+	return err == disk.ErrDeadlock || ok && e.Code == errno.LockDeadlock
 }
 
 // A Priority is the lock priority of a statement.
@@ -227,7 +243,7 @@ func (l *Manager) waitUntilGrantable(h *Owner, table string, mode Mode) error {
 			}
 		}
 		if l.requests[h].isVictim || l.findDeadlock(h, h, map[*Owner]bool{}) {
-			return errno.New(errno.LockDeadlock)
+			return h.deadlockError()
 		}
 		if err := l.waitForChange(timeout, stop); err != nil {
 			return err
@@ -269,7 +285,7 @@ func (l *Manager) WaitForHolders(h *Owner, table string, mode Mode) error {
 	l.wakeWaiters()
 	for slices.ContainsFunc(l.granted[table], func(u ticket) bool { return u.awaitedBy == h }) {
 		if l.findDeadlock(h, h, map[*Owner]bool{}) {
-			return errno.New(errno.LockDeadlock)
+			return h.deadlockError()
 		}
 		if err := l.waitForChange(timer.C, killed); err != nil {
 			return err
