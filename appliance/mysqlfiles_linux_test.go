@@ -33,7 +33,7 @@ func TestMySQLWritesNoFilesOfOthers(t *testing.T) {
 	if code, printed := ask("SELECT 1 INTO OUTFILE './rows.txt'"); code != 0 {
 		t.Errorf("in its own directory: %s", printed)
 	}
-	for file, refusal := range map[string]string{root + "/redis.conf": "Redis needs a login", "../redis.conf": "Redis needs a login", "mysql": "1231"} {
+	for file, refusal := range map[string]string{root + "/redis.conf": "Redis needs a login", "../redis.conf": "Redis needs a login", "mysql": "1231", "my.cnf": "1231"} {
 		for _, variable := range []string{"general_log_file", "slow_query_log_file"} {
 			if _, printed := ask("SET GLOBAL " + variable + " = '" + file + "'"); !strings.Contains(printed, refusal) {
 				t.Errorf("%s = %s: %s", variable, file, printed)

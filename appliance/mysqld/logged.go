@@ -53,7 +53,7 @@ func (e *Engine) openLogs(dir string) error {
 	}
 	e.CheckLogFile = func(variable, file string) error {
 		name, err := resolve(file)
-		if err == nil && !canAppendTo(name) {
+		if err == nil && (isOptionFile(name) || !canAppendTo(name)) {
 			err = errno.New(errno.WrongValueForVar, variable, file)
 		}
 		return err
@@ -91,6 +91,12 @@ func (e *Engine) storeLogEntry(insert string) error {
 		}
 	}
 	return err
+}
+
+// isOptionFile reports whether a server could read a file as its settings. A log there would turn queries into options.
+func isOptionFile(name string) bool {
+	extension := strings.ToLower(filepath.Ext(name))
+	return extension == ".cnf" || extension == ".ini"
 }
 
 // canAppendTo reports whether a file can be written or created, without doing either.
