@@ -25,7 +25,7 @@ func TestSeveralShards(t *testing.T) {
 		run  func(*testing.T, *testCluster)
 	}{{"moves", testMoves}, {"refusals", testRefusals}, {"without a front", testSessionWithoutFront},
 		{"catalog", testCatalog}, {"like", testCreateLike}, {"writing snapshot", testSnapshotWritesAndSavepoints}, {"snapshot", testSnapshot},
-		{"account limits", testAccountLimits}, {"globals", testGlobals}, {"shared", testSharedState}} {
+		{"transaction boundaries", testTransactionBoundaries}, {"account limits", testAccountLimits}, {"globals", testGlobals}, {"shared", testSharedState}} {
 		t.Run(test.name, func(t *testing.T) { test.run(t, c) })
 	}
 }
@@ -193,6 +193,20 @@ func testSnapshotWritesAndSavepoints(t *testing.T, c *testCluster) {
 		COMMIT; START TRANSACTION READ ONLY, WITH CONSISTENT SNAPSHOT
 		DELETE FROM tenant_1a.t -> error 1792
 		COMMIT`)
+}
+
+// The limits of a transaction end exactly when it commits.
+func testTransactionBoundaries(t *testing.T, c *testCluster) {
+	const begin = "START TRANSACTION WITH CONSISTENT SNAPSHOT"
+	c.connect(t, 2, "root", "tenant_1a").expect(`
+		SET autocommit = 0; DELETE FROM t WHERE a = 0; LOCK TABLES tenant_1b.t WRITE
+		DELETE FROM tenant_1b.t WHERE a = 0
+		UNLOCK TABLES; ` + begin + `; DO (SELECT 1 FROM tenant_2a.t); DO (SELECT 1 FROM t); LOCK TABLES t WRITE
+		DELETE FROM t WHERE a = 0
+		UNLOCK TABLES; SET autocommit = 1; XA START 'x'; DELETE FROM t WHERE a = 0
+		` + begin + ` -> error 1399
+		DO (SELECT 1 FROM tenant_1b.t) -> error 1235
+		XA END 'x'; XA ROLLBACK 'x'`)
 }
 
 // testSnapshot runs the statements of mysqldump --single-transaction.

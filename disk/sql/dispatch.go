@@ -174,6 +174,7 @@ func (s *Session) commitImplicitly(statement ast.Statement) error {
 		return err
 	}
 	s.releaseTransactionMDL()
+	s.route.noteImplicitCommit()
 	if s.locks.holdsGlobalReadLock() && !ast.PropertiesOf(statement).Has(ast.ReturnsRows) && s.writesPermanentData(statement) {
 		return errno.New(errno.CantUpdateWithReadlock)
 	}

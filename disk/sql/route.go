@@ -114,10 +114,6 @@ func (r *Route) admit(statement ast.Statement, parameters []values.Value) error 
 		unrepeatable = into != nil && len(into.Variables) == 0
 	case *ast.Insert, *ast.Update, *ast.Delete, *ast.LoadData: // a MEMORY table is changed without a commit
 		unrepeatable = s.variables.Autocommit && !s.txn.Active()
-	case *ast.Begin:
-		if r.snapshot, r.transactionUnit = NoTransaction, (unit{}); q.Snapshot && r.router.Spreads() {
-			r.snapshot, r.placement = Snapshot, s.server.placement()
-		}
 	case *ast.EndTransaction:
 		if q.To == "" {
 			r.snapshot = NoTransaction
@@ -144,6 +140,24 @@ func (r *Route) admit(statement ast.Statement, parameters []values.Value) error 
 		r.accounts = s.server.accounts.Load()
 	}
 	return r.router.AnnounceWrite()
+}
+
+// noteBegin is called when BEGIN has committed the previous transaction. r may be nil.
+func (r *Route) noteBegin(q *ast.Begin) {
+	if r == nil {
+		return
+	}
+	if r.snapshot, r.transactionUnit = NoTransaction, (unit{}); q.Snapshot && r.router.Spreads() {
+		r.snapshot, r.placement = Snapshot, r.session.server.placement()
+	}
+}
+
+// noteImplicitCommit is called when a statement has committed the previous transaction. Without autocommit, a statement
+// such as LOCK TABLES opens the next one at once. r may be nil.
+func (r *Route) noteImplicitCommit() {
+	if r != nil {
+		r.snapshot, r.transactionUnit = NoTransaction, r.statementUnit
+	}
 }
 
 func isServerAssignment(a ast.Assignment) bool {

@@ -123,6 +123,7 @@ func (s *Session) execBegin(q *ast.Begin) error {
 		return err
 	}
 	s.releaseTransactionMDL()
+	s.route.noteBegin(q)
 	if err := s.replica.resumeCatchUp(); err != nil {
 		return err
 	}
