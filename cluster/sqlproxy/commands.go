@@ -110,6 +110,7 @@ type statement struct {
 	id         uint64
 	image      []byte
 	word       word
+	ending     sql.Ending
 	parameters int
 	types      []byte
 	columns    []results.Column
@@ -122,7 +123,11 @@ func (s *session) Prepare(text []byte) (mysql.Statement, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &statement{s, id, bytes.Clone(r.text), firstWord(text), r.parameters, bytes.Clone(r.types), r.columns, r.noCursor}, nil
+	var ending sql.Ending
+	if r.parameters == 0 && len(r.columns) == 0 { // most statements need not be parsed here
+		ending = sql.EndingOf(text)
+	}
+	return &statement{s, id, bytes.Clone(r.text), firstWord(text), ending, r.parameters, bytes.Clone(r.types), r.columns, r.noCursor}, nil
 }
 
 func (p *statement) Parameters() int           { return p.parameters }

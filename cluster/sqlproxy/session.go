@@ -101,18 +101,18 @@ func (s *session) doWith(q request, p *statement, out results.Output) (*reply, e
 	origin := s.shard
 	s.endDetour()
 	for attempts := 0; ; attempts++ {
-		if err := s.reportRollback(); err != nil {
+		if err := s.reportRollback(p); err != nil {
 			return nil, err
 		}
 		a, err := s.attach(&want)
 		if err != nil {
 			s.shard = origin
-			return nil, err
+			return nil, s.giveUp(p, err)
 		}
 		if a == nil { // a parked snapshot was lost
 			continue
 		}
-		if s.killed.Load() {
+		if s.killed.Load() && !s.ending(p).Final {
 			return nil, errno.New(errno.QueryInterrupted)
 		}
 		remaining := len(s.request.text)
@@ -138,9 +138,36 @@ func (s *session) doWith(q request, p *statement, out results.Output) (*reply, e
 			err = s.backOff(&want, wasMoved)
 		}
 		if err != nil {
-			return nil, err
+			return nil, s.giveUp(p, err)
 		}
 	}
+}
+
+// ending returns how the current request ends a transaction. The prepared statement p may be nil.
+func (s *session) ending(p *statement) sql.Ending {
+	switch {
+	case p != nil:
+		return p.ending
+	case s.request.op == opRun:
+		return sql.EndingOf(s.request.text)
+	}
+	return sql.Ending{}
+}
+
+// giveUp returns the error of a command that no server has run. As on a single server, a failed COMMIT or ROLLBACK still
+// ends the transaction; otherwise the next link would resume it, and the client's later writes would not be committed.
+// A transaction without a link has written nothing.
+func (s *session) giveUp(p *statement, err error) error {
+	if s.link.Load() == nil && s.ending(p).Final {
+		s.closeParked()
+		s.forgetTransaction()
+	}
+	return err
+}
+
+func (s *session) forgetTransaction() {
+	s.state.Transaction = sql.NoTransaction
+	s.settings.Status &^= results.StatusInTransaction
 }
 
 // endDetour lets a session return to the nearest replica once that replica is current, and switching would lose no
@@ -245,8 +272,8 @@ func (s *session) lose() error {
 	case s.dumping.Load():
 		return errOutcomeUnknown // the slave reconnects at its position
 	case s.state.Transaction > sql.Begun || s.relay.sent:
-		s.state.Transaction, s.rolledBack = sql.NoTransaction, true
-		s.settings.Status &^= results.StatusInTransaction
+		s.forgetTransaction()
+		s.rolledBack = true
 	}
 	s.relay.discard()
 	return nil
@@ -255,7 +282,7 @@ func (s *session) lose() error {
 // reportRollback returns error 1213 for the application's first statement after a transaction is lost. Other commands,
 // such as a driver's housekeeping, run normally unless the client already has part of their result. They do not report
 // the rollback, because a driver might ignore their errors and then commit the rest of the transaction.
-func (s *session) reportRollback() error {
+func (s *session) reportRollback(p *statement) error {
 	if !s.rolledBack {
 		return nil
 	}
@@ -264,7 +291,7 @@ func (s *session) reportRollback() error {
 	if !isOwn && !s.relay.sent {
 		return nil
 	}
-	if s.rolledBack = !isOwn; q.op == opRun && sql.IsRollback(q.text) && !s.relay.sent {
+	if s.rolledBack = !isOwn; s.ending(p).RollsBack && !s.relay.sent {
 		return nil
 	}
 	return &errno.Error{Code: errno.LockDeadlock, State: errno.State(errno.LockDeadlock),

@@ -37,10 +37,18 @@ func IsHousekeeping(text []byte) bool {
 	return false
 }
 
-// IsRollback reports whether text is a single ROLLBACK without a savepoint.
-func IsRollback(text []byte) bool {
-	q, ok := parseShort(text).(*ast.EndTransaction)
-	return ok && q.Rollback && q.To == ""
+// An Ending describes a COMMIT, or a ROLLBACK without a savepoint. It is zero for other statements.
+type Ending struct {
+	RollsBack bool
+	Final     bool // it has no AND CHAIN
+}
+
+// EndingOf returns the Ending of a text that is a single statement.
+func EndingOf(text []byte) Ending {
+	if q, ok := parseShort(text).(*ast.EndTransaction); ok && q.To == "" {
+		return Ending{RollsBack: q.Rollback, Final: !q.Chain}
+	}
+	return Ending{}
 }
 
 // parseShort returns nil unless text is a single, short statement.
