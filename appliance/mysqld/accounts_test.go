@@ -13,6 +13,7 @@ import (
 	"github.com/pandabeardb/panda/disk/personality"
 	"github.com/pandabeardb/panda/disk/sql"
 	"github.com/pandabeardb/panda/disk/sql/errno"
+	"github.com/pandabeardb/panda/wire/mysql"
 	"github.com/pandabeardb/panda/wire/mysql/client"
 )
 
@@ -37,7 +38,7 @@ func (s *testServer) logIn(o client.Options, want int) *client.Conn {
 	return c
 }
 
-const comQuery, comReset = "\x03", "\x1f"
+const comInitDB, comQuery, comChangeUser, comReset = "\x02", "\x03", "\x11", "\x1f"
 
 // sendAll sends commands whose answer must be OK.
 func sendAll(t *testing.T, c *client.Conn, commands ...string) {
@@ -103,6 +104,93 @@ func TestResetConnection(t *testing.T) {
 	c := s.logIn(client.Options{User: "ann", Schema: "d"}, 0)
 	sendAll(t, c, comQuery+"SET @a = GET_LOCK('l', 0), autocommit = 0", comQuery+"INSERT t VALUES (1)", comReset, comQuery+"INSERT t VALUES (IFNULL(@a, 7))")
 	s.expect("root", "SELECT n, IS_FREE_LOCK('l') FROM d.t", "7 1")
+}
+
+// send sends a command, answers a request for a password with the empty one, and expects an error code, or 0 for OK.
+func send(t *testing.T, c *client.Conn, command string, want int) {
+	t.Helper()
+	var reply []byte
+	err := c.Send([]byte(command))
+	if err == nil {
+		reply, err = c.Receive()
+	}
+	if err == nil && command[0] == comChangeUser[0] && reply[0] == 0xfe {
+		if err = c.Reply(nil); err == nil {
+			_, err = c.Receive()
+		}
+	}
+	if refused, _ := err.(*client.Error); (err == nil) != (want == 0) || err != nil && (refused == nil || refused.Code != want) {
+		t.Fatalf("%q: %v; want %d", command, err, want)
+	}
+}
+
+// A reset and a failed change of user keep the current database, even if the client could not select it now.
+func TestReuseKeepsTheDatabase(t *testing.T) {
+	s := start(t)
+	for command, want := range map[string]int{comReset: 0, comChangeUser + "root\x00\x00missing\x00": 1049} {
+		s.expect("root", "CREATE DATABASE e; GRANT ALL ON e.* TO ann@localhost", "")
+		c := s.logIn(client.Options{User: "ann", Schema: "e"}, 0)
+		s.expect("root", "DROP DATABASE e", "")
+		send(t, c, command, want)
+		s.expect("root", "CREATE DATABASE e", "")
+		send(t, c, comQuery+"CREATE TABLE t (n INT)", 0)
+		s.expect("root", "REVOKE ALL ON e.* FROM ann@localhost", "")
+		send(t, c, command, want)
+		send(t, c, comQuery+"INSERT t VALUES (1)", 1142)
+		send(t, c, comQuery+"SHOW TABLES", 1044)
+		send(t, c, comInitDB+"e", 1044)
+		s.expect("root", "GRANT INSERT ON e.* TO ann@localhost", "")
+		send(t, c, comQuery+"INSERT t VALUES (1)", 0)
+		s.expect("root", "DROP DATABASE e", "")
+	}
+}
+
+func TestReuseKeepsTheMultiStatementOption(t *testing.T) {
+	c := start(t).logIn(client.Options{User: "root"}, 0)
+	for command, want := range map[string]int{comReset: 0, comChangeUser + "root\x00\x00\x00": 0, comChangeUser + "root\x00\x00missing\x00": 1049} {
+		for option, failure := range map[string]int{"\x1b\x00\x00": 1046, "\x1b\x01\x00": 1064} {
+			send(t, c, option, 0)
+			send(t, c, command, want)
+			send(t, c, comQuery+"SHOW TABLES; DO 1", failure)
+		}
+	}
+}
+
+// A pool's connection may be idle from its login or reset on. Tools kill connections by their database and idle time.
+func TestProcessListBeforeTheFirstStatement(t *testing.T) {
+	s := start(t)
+	s.expect("root", "CREATE DATABASE e; GRANT SELECT ON *.* TO ann@localhost", "")
+	const listed = "SELECT IFNULL(db, 'none'), time < 3600 FROM information_schema.processlist WHERE user = 'ann'"
+	c := s.logIn(client.Options{User: "ann"}, 0)
+	s.expect("root", listed, "none 1")
+	for _, step := range [][2]string{{comInitDB + "d", "d 1"}, {comReset, "d 1"}, {comChangeUser + "ann\x00\x00e\x00", "e 1"}} {
+		send(t, c, step[0], 0)
+		s.expect("root", listed, step[1])
+	}
+	e := s.server.engine
+	idle, err := e.Connect(&sql.Client{ID: sql.InternalIDMax + 1}, nil) // Processes lists only such IDs
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer idle.Close()
+	before := e.Processes()[0].Since
+	if p, ok := idle.(mysql.Pinger); !ok || p.Ping() != nil || !e.Processes()[0].Since.After(before) {
+		t.Error("COM_PING does not restart the idle time")
+	}
+}
+
+// The name of a database is in the client's character set, which is latin1 here.
+func TestSelectedDatabaseIsConverted(t *testing.T) {
+	s := start(t)
+	s.expect("root", "SET NAMES utf8; CREATE DATABASE é; CREATE TABLE é.t (n INT)", "")
+	const insert = comQuery + "INSERT t VALUES (1)"
+	c := s.logIn(client.Options{User: "root", Schema: "\xe9"}, 0)
+	sendAll(t, c, insert, comInitDB+"d", comInitDB+"\xe9", insert)
+	send(t, c, comChangeUser+"root\x00\x00\xe9\x00", 0)
+	sendAll(t, c, insert, comInitDB+"d", comInitDB+"é", insert) // UTF-8 is accepted while no database has the converted name
+	sendAll(t, c, comQuery+"CREATE DATABASE `é`", comInitDB+"é")
+	send(t, c, insert, 1146)
+	sendAll(t, c, comInitDB+"\xe9", comReset, insert)
 }
 
 // As in MySQL, CLIENT_IGNORE_SPACE applies after a login and a change of user, but not after a reset.

@@ -205,7 +205,13 @@ func (s *session) runLogged(text []byte, out results.Output) error {
 
 func (s *session) Use(schema string) error {
 	s.log("Init DB", schema)
-	return s.Session.Use(schema)
+	return sql.SelectSchema(s.Session, schema)
+}
+
+// Ping implements mysql.Pinger.
+func (s *session) Ping() error {
+	sql.RestartIdleTime(s.Session)
+	return nil
 }
 
 func (s *session) Fields(table, like string, out results.Output) error {

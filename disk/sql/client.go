@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"time"
+	"unicode/utf8"
 
 	"github.com/pandabeardb/panda/disk/binlog"
 	"github.com/pandabeardb/panda/disk/frm"
@@ -50,6 +51,7 @@ type Client struct {
 	HasLeft func() bool
 
 	Inherited             LoginState // from the connection's previous session
+	InheritedSchema       string     // that session's database, which stays the current one even if Use fails
 	TLSVersion, TLSCipher string
 
 	replicator   *replicator    // not nil for a session that applies a binary log
@@ -72,6 +74,31 @@ func (s *Session) Variables() *variables.Session { return s.variables }
 
 // Schema is the current database, or "" if there is none.
 func (s *Session) Schema() string { return s.schema }
+
+// SelectSchema is Session.Use for a login or COM_INIT_DB, whose name is in the client's character set.
+func SelectSchema(s *Session, name string) error {
+	defer s.setProcessInfo(nil)
+	if name == s.client.InheritedSchema && name == s.schema || values.IsASCII([]byte(name)) { // an inherited name is in UTF-8
+		return s.Use(name)
+	}
+	converted, exact := values.ConvertCharset(nil, []byte(name), s.variables.Dialect().Client, utf8ID)
+	isUTF8 := utf8.ValidString(name) && canUse(s, name) && !canUse(s, string(converted)) // some clients declare UTF-8 only after their login
+	if !exact || isUTF8 {
+		return s.Use(name)
+	}
+	return s.Use(string(converted))
+}
+
+// canUse reports whether this server has a database, and the client may access it.
+func canUse(s *Session, schema string) bool {
+	schema = s.server.foldName(schema)
+	exists, _ := s.server.hasSchema(schema) // Use reports an error
+	g := s.privilegeChecker()
+	return exists && (g == nil || g.CheckSchemaAccess(schema) == nil)
+}
+
+// RestartIdleTime sets an idle session's Time in SHOW PROCESSLIST to 0.
+func RestartIdleTime(s *Session) { s.setProcessInfo(nil) }
 
 // Flags returns the server status flags of the session.
 func (s *Session) Flags() results.StatusFlags { return s.statusFlags() }

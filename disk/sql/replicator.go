@@ -75,7 +75,6 @@ func (s *Server) connectReplicator(r *replicator, follower bool, kill func()) (*
 	}
 	r.session, r.noTables = session, session.tempTables
 	session.evalSession.UserLocks, session.dmlState.Replicates = &r.userLocks, true
-	session.setProcessInfo(nil)
 	const largestPacket = 1 << 30
 	v := session.variables
 	v.Autocommit, v.BigSelects, v.SafeUpdates, v.Completion = true, true, false, 0

@@ -205,9 +205,6 @@ func (s *Session) Run(text []byte, out Output) error {
 		if more { // `rest` is a suffix of the parser's input
 			text = bytes.TrimRight(text, lexer.Whitespace+";")
 		}
-		if s.evalSession.Killed == nil { // the session's first statement
-			s.setProcessInfo(nil)
-		}
 		killed := s.evalSession.Killed // after a KILL, the field gets a new channel when the statement ends
 		if err := s.runStatement(statement, text[:len(text)-len(rest)], nil, out); err != nil {
 			return err

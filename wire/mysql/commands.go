@@ -212,16 +212,17 @@ func (c *conn) debug([]byte) error {
 	return c.eof(c.settings.Status, 0)
 }
 
-// option handles COM_SET_OPTION, which turns multi-statement queries on or off.
+// option handles COM_SET_OPTION, which turns multi-statement queries on or off, also for the connection's later sessions.
 func (c *conn) option(p []byte) error {
 	switch on, _ := number(p, 2); on {
 	case 0:
-		c.client.MultiStatements = true
+		c.capabilities |= capMultiStatements
 	case 1:
-		c.client.MultiStatements = false
+		c.capabilities &^= capMultiStatements
 	default:
 		return errno.New(errno.UnknownComError)
 	}
+	c.client.MultiStatements = c.capabilities.has(capMultiStatements)
 	c.session.SetRowCount(-1)
 	return c.eof(c.settings.Status, 0)
 }

@@ -31,7 +31,7 @@ type ShardedEngine interface {
 // A LoginKeeper is a Session that passes its sql.LoginState to the connection's next session.
 type LoginKeeper interface{ LoginState() sql.LoginState }
 
-// A Pinger is a Session that checks on COM_PING whether it is still usable.
+// A Pinger is a Session that is told of COM_PING, and can report that it is no longer usable.
 type Pinger interface{ Ping() error }
 
 // A Greeting holds the server's side of the handshake.
@@ -59,6 +59,7 @@ type Session interface {
 	// (StatusMoreResults). `text` is valid until Run returns.
 	Run(text []byte, out results.Output) error
 	Prepare(text []byte) (Statement, error)
+	// Use selects a database. The name is in the client's character set, unless it is Client.InheritedSchema.
 	Use(schema string) error
 	// Schema returns the current database.
 	Schema() string

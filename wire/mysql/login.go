@@ -72,11 +72,13 @@ type credentials struct {
 	collation            uint16
 	isReset              bool // they repeat the current login, for COM_RESET_CONNECTION
 	inherited            sql.LoginState
+	inheritedSchema      string // equals `schema` if the session replaces one of the same login
 }
 
 // currentLogin returns the credentials for a session that replaces the current one.
 func (c *conn) currentLogin() credentials {
 	who := credentials{user: c.client.User, schema: c.session.Schema(), collation: c.client.Collation}
+	who.inheritedSchema = who.schema
 	if s, ok := c.session.(LoginKeeper); ok {
 		who.inherited = s.LoginState()
 	}
@@ -307,6 +309,7 @@ func (c *conn) connect(who credentials, login *accounts.Login) error {
 		PasswordExpired: login.HasExpired(time.Now()),
 		IsReset:         who.isReset,
 		Inherited:       who.inherited,
+		InheritedSchema: who.inheritedSchema,
 		LoggedIn:        true,
 		HasLeft:         c.stream.HasPeerLeft,
 	}
@@ -322,10 +325,14 @@ func (c *conn) connect(who credentials, login *accounts.Login) error {
 	}
 	c.session, c.account = session, login
 	c.settings = session.Settings()
-	if who.schema != "" {
-		return session.Use(who.schema)
+	if who.schema == "" {
+		return nil
 	}
-	return nil
+	err = session.Use(who.schema)
+	if e, ok := err.(*errno.Error); ok && who.inheritedSchema != "" && (e.Code == errno.BadDbError || e.Code == errno.DbaccessDeniedError) {
+		return nil // a connection outlasts DROP DATABASE and REVOKE; each statement checks again
+	}
+	return err
 }
 
 // changeUser handles COM_CHANGE_USER, a new login on the same connection.
@@ -375,13 +382,10 @@ func (c *conn) changeUser(p []byte) error {
 func (c *conn) reset([]byte) error {
 	who := c.currentLogin()
 	who.isReset = true
-	multiStatements := c.client.MultiStatements
 	c.closeSession()
-	err := c.connect(who, c.account)
-	if e, ok := err.(*errno.Error); err != nil && (!ok || c.session == nil || e.Code != errno.BadDbError) { // the database may be gone
+	if err := c.connect(who, c.account); err != nil {
 		return deadly(err)
 	}
-	c.client.MultiStatements = multiStatements
 	return c.done()
 }
 
