@@ -246,7 +246,7 @@ func (s *Store) nextVictim(v *victim) bool {
 	switch {
 	case v.only || fixed.runs > 0 && v.fixed < fixedChunks && (total == 0 || a.victims%every == 0):
 		id = fixed.oldest
-	case main.runs == 0 || small.runs > target && (v.all || !s.mainIsIdle(v, main.oldest)): // a held shard lock may prevent an idle run from being freed
+	case main.runs == 0 || small.runs > target && (v.all || s.refillsTier() || !s.mainIsIdle(v, main.oldest)): // a held shard lock may prevent an idle run from being freed
 		id = small.oldest
 	default:
 		id = main.oldest
@@ -496,6 +496,8 @@ func (sh *shard) decideEviction(v *victim, slot *uint64, it Item, hash uint64) e
 		return moved
 	case s.mayMoveToTier(it):
 		return spilled
+	case v.queue == queueSmall && s.refillsTier(): // the reads that kept the item in memory are not in the log
+		return moved
 	}
 	sh.evictItem(v, slot, it, hash)
 	return gone

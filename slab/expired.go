@@ -24,7 +24,8 @@ func (s *Store) UseOwnerClocks(ownerMS func(slot uint16) int64) { s.ownerMS = ow
 func (s *Store) KeepEnded(on bool) { s.keepsEnded.Store(on) }
 
 // SetRecovering sets whether a log is being replayed. Its later records may extend a TTL that has ended by now, so
-// eviction then removes an expired item only if it may evict a live one, or if Restore would otherwise fail.
+// eviction then removes an expired item only if it may evict a live one, or if Restore would otherwise fail. With a
+// tier, it treats expired items like live ones.
 func (s *Store) SetRecovering(on bool) { s.recovers.Store(on) }
 
 // EarliestNowMS returns a lower bound on the time of any later request. A loop reads the clock only between requests, so
@@ -62,8 +63,11 @@ func (s *Store) hasJustArrived(it Item) bool {
 // reclaimableKind is the version of deadKind for eviction. An item whose TTL may yet be extended counts as live,
 // unless it could be evicted anyway: it was written recently, so the policy would evict live items in its place.
 func (sh *shard) reclaimableKind(it Item, nowMS int64) Kind {
-	kind := sh.deadKind(it, nowMS)
-	if s := sh.store; kind == KindExpire && (s.recovers.Load() || s.mayOutliveStep(it, nowMS) || s.awaitsOwner(it, 0)) && !s.mayEvict(it) {
+	s, kind := sh.store, sh.deadKind(it, nowMS)
+	if kind != KindExpire {
+		return kind
+	}
+	if s.refillsTier() || (s.recovers.Load() || s.mayOutliveStep(it, nowMS) || s.awaitsOwner(it, 0)) && !s.mayEvict(it) {
 		return 0
 	}
 	return kind

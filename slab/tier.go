@@ -157,6 +157,10 @@ func (s *Store) mayMoveToTier(it Item) bool {
 		it.ValueLen() >= max(tierLeast, t.rules.Load().LeastBytes)
 }
 
+// refillsTier reports whether recovery is filling the tier. Eviction then runs all the time although the data fits, so it
+// must lose nothing that it can keep.
+func (s *Store) refillsTier() bool { return s.tiering.tier != nil && s.recovers.Load() }
+
 // isAged reports whether an item's value should move to the tier because of its age.
 func (s *Store) isAged(v *victim, it Item) bool {
 	age := s.tiering.rules.Load().AgeS
@@ -231,7 +235,7 @@ func (s *Store) send() (r ref, to TierRef) {
 
 func (rules *TierRules) kind(it Item, nowMS int64) TierKind {
 	switch at := it.ExpiresAtMS(); {
-	case at != 0 && at-nowMS < rules.ShortMS:
+	case at > nowMS && at-nowMS < rules.ShortMS: // an expired item is here only because its TTL may be extended
 		return TierShort
 	case rules.LargeBytes > 0 && it.ValueLen() >= rules.LargeBytes:
 		return TierLarge
@@ -452,7 +456,7 @@ func (s *Store) TierHolds(head, key []byte, ref TierRef) (holds, read bool) {
 	s.atTier(head, key, ref, func(sh *shard, slot *uint64, it Item) {
 		nowMS := s.nowMS.Load()
 		kind := sh.deadKind(it, nowMS)
-		holds, read = kind == 0 || kind == KindExpire && s.keepsExpired(it, nowMS), *slot&freqMask != 0
+		holds, read = kind == 0 || kind == KindExpire && (s.refillsTier() || s.keepsExpired(it, nowMS)), *slot&freqMask != 0
 	})
 	return holds, read
 }
