@@ -38,6 +38,7 @@ func (n *Node) openKeyspace() error {
 	if !p.On() {
 		return nil
 	}
+	n.heldMark = n.restoredMark() // before any step that can refuse the start
 	disk, err := n.redis.source.openFolder(p.Folder)
 	if err == nil {
 		err = backup.NoteLostKeys(p.Folder)
@@ -58,8 +59,7 @@ func (n *Node) openKeyspace() error {
 		c.Salvage = func(damage error) { n.log.Error("[persist] damage found: loading the intact parts", "error", damage) }
 		c.Salvaged = func(k *persist.Keyspace) { k.SetState(memberState, []byte(member.SalvagedData)) }
 	}
-	c.Held = n.restoredMark()
-	n.heldMark = c.Held
+	c.Held = n.heldMark
 	if c.Held == persist.HeldAlone {
 		isUsed, err := hasKeyspaceFiles(p.Folder)
 		if err != nil {
@@ -136,13 +136,14 @@ func (n *Node) restoredMark() string {
 	if !r.Restored {
 		return ""
 	}
-	if n.tier != nil && fieldOf(r.State, tierField) != "" && len(n.tier.NotKept()) > 0 {
+	mark := fieldOf(r.State, markField)
+	switch {
+	case mark == "" || mark == persist.HeldAlone:
+		return persist.HeldAlone
+	case n.lostFlashFiles() > 0:
 		return withoutFlash // the lost values are still in the data folder
 	}
-	if mark := fieldOf(r.State, markField); mark != "" {
-		return mark
-	}
-	return persist.HeldAlone
+	return mark
 }
 
 // savedMark returns the mark for the next process. After a refused start, it returns the mark that this process found

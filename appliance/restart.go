@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"time"
 
 	"github.com/pandabeardb/panda/appliance/config"
@@ -146,6 +147,7 @@ func (n *Node) save() error {
 	}
 	if n.tierMark != "" {
 		state = setField(state, slab.Field{Name: tierField, Value: n.tierMark})
+		state = setField(state, slab.Field{Name: tierFilesField, Value: strconv.Itoa(len(n.config.Flash.Files))})
 	}
 	from := time.Now()
 	said := from

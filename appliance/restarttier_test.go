@@ -232,3 +232,43 @@ func TestMemoryFileWithLogAndFlash(t *testing.T) {
 	}
 	w.stop(syscall.SIGTERM, 0)
 }
+
+// The values of a flash file that is no longer listed are recovered from the data folder. A further file loses nothing.
+func TestMemoryFileWithFewerOrMoreFlashFiles(t *testing.T) {
+	w := newWarmFlash(t)
+	folder, one := t.TempDir(), w.flash+":64m"
+	two := one + "," + w.flash + "2:128m" // the larger file is filled first
+	start := func(files string) {
+		w.startKept(folder, "--persist", "log", "--redis-listen", "", "--memory-file", w.file, "--set", "flash.files="+files,
+			"--set", "flash.value_min=200B", "--set", "flash.recache_rate=0")
+	}
+	start(two)
+	w.fill()
+	w.save()
+	start(one)
+	if n := w.missing(); n > 0 {
+		t.Errorf("with one file less: %d of %d are missing", n, flashItems)
+	}
+	w.save()
+	start(two)
+	w.said(`"log_records":0`)
+	if n := w.missing(); n > 0 {
+		t.Errorf("with one file more: %d of %d are missing", n, flashItems)
+	}
+	w.stop(syscall.SIGKILL, -1)
+}
+
+// A new data folder has nothing to recover, so it takes over the memory file even if flash has lost values.
+func TestNewDataFolderWithOtherFlash(t *testing.T) {
+	w := newWarmFlash(t)
+	start := func(mode string) {
+		w.startKept(t.TempDir(), "--persist", mode, "--redis-listen", "", "--memory-file", w.file, "--set", "flash.files="+w.flash+":64m")
+	}
+	start("off")
+	w.expect("set kept 7 0 4\r\nhere", "STORED\r\n")
+	w.save()
+	os.Remove(w.flash)
+	start("log")
+	w.expect("get kept", "VALUE kept 7 4\r\nhere\r\nEND\r\n")
+	w.stop(syscall.SIGKILL, -1)
+}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strconv"
 	"sync"
 
 	"github.com/pandabeardb/panda/appliance/admin"
@@ -33,8 +34,11 @@ var tierBuckets = map[string]tier.Bucket{
 	"coldcompact": tier.Compacted, "old": tier.Compacted, // compaction moves old values
 }
 
-// tierField is the field of the saved state that describes the contents of the flash files.
-const tierField = "flash"
+// These fields of the saved state describe the contents of the flash files, and count the files.
+const (
+	tierField      = "flash"
+	tierFilesField = "flash_files"
+)
 
 // openTier opens the flash tier, if one is configured. The tier starts empty, or resumes from the state that was saved
 // with the store.
@@ -80,11 +84,24 @@ func (n *Node) openTier() (err error) {
 	}
 	memcache.UseTier(n.store, n.tier, &n.config.Memcache.Settings, true) // applies the settings until the sessions take over
 	s := n.tier.Stats()
-	if names := n.tier.NotKept(); c.Kept != "" && len(names) > 0 {
-		n.log.Warn("[flash] the files have changed since the memory was saved: dropping the values in them", "files", names)
+	if lost := n.lostFlashFiles(); lost > 0 {
+		n.log.Warn("[flash] the files have changed since the memory was saved: dropping the values in them", "files", n.tier.NotKept(), "lost", lost)
 	}
 	n.log.Info("[flash] values that do not fit in memory go to flash", "files", len(c.Files), "pages", s.Pages, "bytes", s.BytesLimit, "values", s.ObjectsUsed)
 	return nil
+}
+
+// lostFlashFiles returns how many of the files that were saved with the store have changed or are no longer listed.
+func (n *Node) lostFlashFiles() int {
+	r, listed := n.store.Restart(), len(n.config.Flash.Files)
+	if n.tier == nil || !r.Restored || fieldOf(r.State, tierField) == "" {
+		return 0
+	}
+	saved, err := strconv.Atoi(fieldOf(r.State, tierFilesField))
+	if err != nil { // earlier releases did not count the files
+		saved = listed
+	}
+	return saved - (listed - len(n.tier.NotKept()))
 }
 
 // watchTier makes the event loops collect their completed flash reads.
