@@ -67,7 +67,7 @@ func (s *Space) ReadString(name []byte) (value []byte, ok bool, err error) {
 	if !s.noTouch {
 		l.Accessed(it, s.nowMS)
 	}
-	if value, err = it.ReadValue(nil); err == slab.ErrLost {
+	if value, err = readString(it, nil); err == slab.ErrLost {
 		return nil, false, nil
 	}
 	return value, err == nil, err

@@ -21,11 +21,15 @@ type View struct {
 func (v *View) AppendString(dst []byte) []byte { return v.it.AppendValue(dst)[:len(dst)+v.stringLen()] }
 
 // ReadString is like AppendString, but also reads from flash; see slab.Item.ReadValue.
-func (v *View) ReadString(dst []byte) ([]byte, error) {
-	if v.HasString() {
-		return v.AppendString(dst), nil
+func (v *View) ReadString(dst []byte) ([]byte, error) { return readString(v.it, dst) }
+
+// readString is like slab.Item.ReadValue, but omits the padding that Space.look would remove.
+func readString(it slab.Item, dst []byte) ([]byte, error) {
+	b, err := it.ReadValue(dst)
+	if err == nil && it.Padded() {
+		b = b[:len(dst)+len(TrimPadding(b[len(dst):]))]
 	}
-	return v.it.ReadValue(dst)
+	return b, err
 }
 
 // stringLen returns a string's length without the padding that Space.look would remove.
