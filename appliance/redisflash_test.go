@@ -150,3 +150,28 @@ func TestDumpsHaveValuesOnFlash(t *testing.T) {
 		t.Errorf("the dump has %d values: %v", got, err)
 	}
 }
+
+func TestCommandsThatIgnoreValuesLeaveThemOnFlash(t *testing.T) {
+	n, m, r := startWithFlash(t)
+	putOnFlash(t, n, m, "a", "b", "c")
+	exchange(t, r, "EXISTS a b x\r\nTOUCH a x\r\nTYPE a\r\nDEL a x\r\nUNLINK b\r\nMULTI\r\nDEL c\r\nEXEC\r\nDBSIZE\r\n",
+		":2\r\n:1\r\n+string\r\n:1\r\n:1\r\n+OK\r\n+QUEUED\r\n*1\r\n:1\r\n:0\r\n")
+	if s := n.tier.Stats(); s.ObjectsRead > 0 || s.ObjectsUsed > 0 {
+		t.Errorf("%d values were read, and %d are left on flash", s.ObjectsRead, s.ObjectsUsed)
+	}
+}
+
+func TestPaddingOnFlashIsHiddenFromRedis(t *testing.T) {
+	n, m, r := startWithFlash(t)
+	c := redisClient(t, n)
+	c.Call("set", "w_1", "9")
+	want := string(c.Call("debug", "digest-value", "w_1"))
+	n.store.SetTierRules(slab.TierRules{AgeS: -1})
+	exchange(t, m, fmt.Sprintf("set w_1 0 0 100\r\n%0100d\r\ndecr w_1 1\r\n", 10), "STORED\r\n9\r\n")
+	n.store.SetTierRules(slab.TierRules{})
+	awaitFlash(t, n, "w_1")
+	if got := string(c.Call("debug", "digest-value", "w_1")); got != want {
+		t.Errorf("the digest is %q, want %q", got, want)
+	}
+	exchange(t, r, "RPUSH ids 1\r\nSORT ids GET w_*\r\n", ":1\r\n*1\r\n$1\r\n9\r\n")
+}

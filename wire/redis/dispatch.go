@@ -281,7 +281,7 @@ func (w *worker) run(row *command.Spec, args [][]byte) {
 	}
 	if !keyed || srv.env.Tier == nil {
 		row.Run(c)
-	} else if text := w.recallLocked(args); text == "" {
+	} else if text := w.recallLocked(row, args); text == "" {
 		row.Run(c)
 	} else {
 		c.Error(text)

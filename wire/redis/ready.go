@@ -69,6 +69,9 @@ func (srv *Server) selectedAfter(db uint16, row *command.Spec, args [][]byte) ui
 // recall starts to read the values of a command's keys from flash, a limited number at a time, and adds the number of
 // keys to *keys. It returns an error text if a value cannot be read.
 func (s *session) recall(db uint16, row *command.Spec, args [][]byte, keys *int) (text string) {
+	if row.IgnoresValues {
+		return ""
+	}
 	w := s.worker
 	w.keys, _ = row.AppendKeys(w.keys[:0], args)
 	for _, k := range w.keys {
@@ -98,7 +101,10 @@ func (s *session) recall(db uint16, row *command.Spec, args [][]byte, keys *int)
 // recallLocked reads the values of w.keys that have returned to flash since session.ready saw them in memory. There are
 // few such values, and they cannot leave again, because the keys are locked. It returns an error text if the request
 // must be refused.
-func (w *worker) recallLocked(args [][]byte) (text string) {
+func (w *worker) recallLocked(row *command.Spec, args [][]byte) (text string) {
+	if row.IgnoresValues {
+		return ""
+	}
 	for _, k := range w.keys {
 		if k.Access&command.NotKey != 0 {
 			continue
@@ -122,7 +128,7 @@ func (w *worker) recallQueued(t *transaction) (text string) {
 	for _, q := range t.commands {
 		w.space.Select(db)
 		w.keys, _ = q.row.AppendKeys(w.keys[:0], q.args)
-		if text = w.recallLocked(q.args); text != "" {
+		if text = w.recallLocked(q.row, q.args); text != "" {
 			return text
 		}
 		db = w.server.selectedAfter(db, q.row, q.args)

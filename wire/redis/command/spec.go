@@ -28,6 +28,7 @@ type Spec struct {
 	Scripts           bool // it is a variant of EVAL or FCALL, whose keys are not known in advance
 	ReadsFirst        bool // it writes, but its source keys count as hits or misses, as in a read
 	Short             bool // its only key is Args[1], it never blocks, and the dispatcher only has to lock that key
+	IgnoresValues     bool // it needs no value of its keys, so a value on flash stays there
 	ConstantTime      bool // its duration hardly depends on the value
 
 	subcommands map[string]*Spec // nil unless the command has subcommands

@@ -4,11 +4,11 @@ import "github.com/pandabeardb/panda/wire/redis/command"
 
 // Specs lists the commands for keys of any type.
 var Specs = []command.Spec{
-	{Name: "del", Run: remove},
-	{Name: "unlink", Run: remove},
-	{Name: "exists", Run: exists},
-	{Name: "touch", Run: touch},
-	{Name: "type", Run: typeOf},
+	{Name: "del", Run: remove, IgnoresValues: true},
+	{Name: "unlink", Run: remove, IgnoresValues: true},
+	{Name: "exists", Run: exists, IgnoresValues: true},
+	{Name: "touch", Run: touch, IgnoresValues: true},
+	{Name: "type", Run: typeOf, IgnoresValues: true},
 	{Name: "rename", Run: rename},
 	{Name: "renamenx", Run: renameNew},
 	{Name: "copy", Run: copyKey},
