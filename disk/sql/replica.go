@@ -306,9 +306,12 @@ func (r *Replica) Drain() {
 // StepDown ends the leader term. When it returns, the term's sessions are closed, and none of their transactions or
 // locks remain.
 func (r *Replica) StepDown() {
+	t := r.leaderTerm.Load()
+	if t != nil {
+		t.over.Store(true) // first, so that a session whose commit the log refuses knows why
+	}
 	r.log.SetTerm(0)
-	if t := r.leaderTerm.Load(); t != nil {
-		t.over.Store(true)
+	if t != nil {
 		t.cancel()
 		t.stopping.Go(r.server.events.Close)
 		if slave := r.server.slave; slave != nil {
