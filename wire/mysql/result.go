@@ -127,7 +127,7 @@ func stored(c results.Column) results.Column {
 		t.Column = disk.TypeString
 	case t.Column == disk.TypeDecimal:
 		t.VariableScale = t.VariableScale && t.Decimals == values.ScaleMax // only a user variable's value keeps a variable scale
-	case t.Column == disk.TypeBit: // a BIT value is stored as a number
+	case t.Column == disk.TypeBit && (c.Flags&results.ColumnBinary != 0 || t.Textual || t.VariableScale): // a computed BIT value is stored as a number
 		t.Column = disk.TypeLongLong
 	}
 	c.Origin = c.Name
