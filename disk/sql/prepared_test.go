@@ -146,6 +146,24 @@ func TestYearMergedWithTinyint(t *testing.T) {
 	g.run("SELECT * FROM c", "\n2020|2020\n")
 }
 
+// The C client refuses a result that has more columns than the statement announced.
+func TestPreparedShowAnnouncesItsColumns(t *testing.T) {
+	s, err := sqltest.Connect()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, statement := range []string{"SHOW SLAVE STATUS", "SHOW REPLICA STATUS", "SHOW REPLICAS", "SHOW BINARY LOG STATUS"} {
+		p, err := s.Prepare([]byte(statement))
+		if err != nil {
+			t.Fatal(err)
+		}
+		out := &columnCounter{}
+		if err := p.Execute(nil, out); err != nil || out.count != len(p.Columns()) {
+			t.Errorf("%s announces %d columns and returns %d: %v", statement, len(p.Columns()), out.count, err)
+		}
+	}
+}
+
 func TestPreparedStringsKeepTheirBytesAfterSetNames(t *testing.T) {
 	s, err := sqltest.Connect()
 	if err != nil {

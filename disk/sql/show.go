@@ -94,8 +94,11 @@ func (s showStatement) showFromInfoSchema(q *ast.Show, found infoschema.ShowQuer
 	return s.asQuery(q, found, func(query *ast.Query) error { return s.execSelect(query, parameters, out) })
 }
 
-// showColumns returns the columns of a SHOW that is answered from information_schema, and otherwise nil.
+// showColumns returns the columns of a SHOW if they are known before it runs, and otherwise nil.
 func (s showStatement) showColumns(q *ast.Show) (columns []Column, err error) {
+	if q.What == ast.ShowSlaveStatus {
+		return withAddedColumns(q, s.slaveCommands().slaveStatusColumns(s.hasAddedColumns(q))), nil
+	}
 	found, ok := infoschema.LookupShow(q)
 	if !ok {
 		return nil, nil

@@ -111,13 +111,24 @@ func (s slaveCommands) flushRelayLog(q *ast.Flush) error {
 
 // showSlaveStatus executes SHOW SLAVE STATUS.
 func (s slaveCommands) showSlaveStatus(out Output, laterColumns bool) error {
-	state := cmp.Or(s.session.server.slave, &slave.Slave{})
+	columns, row, configured := s.slaveStatus(cmp.Or(s.session.server.slave, &slave.Slave{}), laterColumns)
+	if !configured {
+		return s.session.sendRows(out, columns)
+	}
+	return s.session.sendRows(out, columns, row)
+}
+
+// slaveStatusColumns returns the columns that SHOW SLAVE STATUS announces when it is prepared.
+func (s slaveCommands) slaveStatusColumns(laterColumns bool) []Column {
+	columns, _, _ := s.slaveStatus(&slave.Slave{}, laterColumns)
+	return columns
+}
+
+func (s slaveCommands) slaveStatus(state *slave.Slave, laterColumns bool) (columns []Column, row []values.Value, configured bool) {
 	fields, configured := state.Status()
 	if laterColumns {
 		fields = append(fields, state.LaterStatus(s.session.server.ExecutedGTIDs())...)
 	}
-	var columns []Column
-	var row []values.Value
 	for _, f := range fields {
 		c, v := results.IntegerColumn(f.Name, 10), values.Value{}
 		switch value := f.Value.(type) {
@@ -131,10 +142,7 @@ func (s slaveCommands) showSlaveStatus(out Output, laterColumns bool) error {
 		}
 		columns, row = append(columns, c), append(row, v)
 	}
-	if !configured {
-		return s.session.sendRows(out, columns)
-	}
-	return s.session.sendRows(out, columns, row)
+	return columns, row, configured
 }
 
 // showRelayLogEvents executes SHOW RELAYLOG EVENTS.

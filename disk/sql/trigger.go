@@ -316,7 +316,9 @@ func (s showStatement) showCreateTrigger(q *ast.Show, out Output) error {
 	row := []values.Value{stringValue(t.name), stringValue(variables.FormatMode(eval.Mode(t.SQLMode))), s.definitionValue(t.text(), t.context.client),
 		s.charsetValue(t.ClientCharset), s.charsetValue(t.ConnectionCollation), s.charsetValue(t.SchemaCollation)}
 	if s.server.Personality().HasDictionaryCatalog() { // the time is not stored
-		columns, row = append(columns, results.StringColumn("Created", 22)), append(row, values.Value{})
+		created := results.StringColumn("Created", 22)
+		created.Flags &^= results.ColumnNotNull
+		columns, row = append(columns, created), append(row, values.Value{})
 	}
 	return s.sendRows(out, columns, row)
 }

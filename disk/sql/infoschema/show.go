@@ -65,7 +65,6 @@ var showQueries = map[string]ShowQuery{
 		" FROM information_schema.EVENTS WHERE EVENT_SCHEMA = ?schema", "EVENT_NAME"},
 	// The following statements return no rows when there is no binary log, replication or profiling.
 	"master status": {"SELECT '' AS File, 0 AS Position, '' AS Binlog_Do_DB, '' AS Binlog_Ignore_DB" + fromNoRows, ""},
-	"slave status":  {"SELECT " + slaveStatus + fromNoRows, ""},
 	"slave hosts":   {"SELECT 0 AS Server_id, '' AS Host, 0 AS Port, 0 AS Master_id" + fromNoRows, ""},
 	"binlog events": {"SELECT '' AS Log_name, 0 AS Pos, '' AS Event_type, 0 AS Server_id, 0 AS End_log_pos, '' AS Info" + fromNoRows, ""},
 	"profiles":      {"SELECT 0 AS Query_ID, 0e0 AS Duration, '' AS Query" + fromNoRows, ""},
@@ -79,15 +78,6 @@ const routineStatus = "SELECT ROUTINE_SCHEMA AS Db, ROUTINE_NAME AS Name, ROUTIN
 	" COLLATION_CONNECTION AS collation_connection, DATABASE_COLLATION AS `Database Collation` FROM information_schema.ROUTINES WHERE ROUTINE_TYPE = "
 
 const fromNoRows = " FROM information_schema.ENGINES WHERE FALSE"
-
-// slaveStatus lists the columns of SHOW SLAVE STATUS.
-const slaveStatus = "'' AS Slave_IO_State, '' AS Master_Host, '' AS Master_User, 0 AS Master_Port, 0 AS Connect_Retry, '' AS Master_Log_File," +
-	" 0 AS Read_Master_Log_Pos, '' AS Relay_Log_File, 0 AS Relay_Log_Pos, '' AS Relay_Master_Log_File, '' AS Slave_IO_Running, '' AS Slave_SQL_Running," +
-	" '' AS Replicate_Do_DB, '' AS Replicate_Ignore_DB, '' AS Replicate_Do_Table, '' AS Replicate_Ignore_Table, '' AS Replicate_Wild_Do_Table," +
-	" '' AS Replicate_Wild_Ignore_Table, 0 AS Last_Errno, '' AS Last_Error, 0 AS Skip_Counter, 0 AS Exec_Master_Log_Pos, 0 AS Relay_Log_Space," +
-	" '' AS Until_Condition, '' AS Until_Log_File, 0 AS Until_Log_Pos, '' AS Master_SSL_Allowed, '' AS Master_SSL_CA_File, '' AS Master_SSL_CA_Path," +
-	" '' AS Master_SSL_Cert, '' AS Master_SSL_Cipher, '' AS Master_SSL_Key, 0 AS Seconds_Behind_Master, '' AS `Master_SSL_Verify_Server_Cert`," +
-	" 0 AS Last_IO_Errno, '' AS Last_IO_Error, 0 AS Last_SQL_Errno, '' AS Last_SQL_Error, '' AS Replicate_Ignore_Server_Ids, 0 AS Master_Server_Id"
 
 // profileColumns lists the columns that each type of SHOW PROFILE adds.
 var profileColumns = []struct{ name, columns string }{
