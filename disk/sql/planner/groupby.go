@@ -82,6 +82,20 @@ func (q *Query) IsRollupKey(i int) bool {
 	return slices.ContainsFunc(q.Selects[0].Group, func(o SortKey) bool { return o.Item == i })
 }
 
+// ComputesFromRollupKey reports whether result column i is computed from a column that ROLLUP sets to NULL.
+func (q *Query) ComputesFromRollupKey(i int) (found bool) {
+	s := q.Selects[0]
+	if !s.Rollup || s.RollupSlots != nil || q.Union != nil || q.Columns[i].Table != nil {
+		return false
+	}
+	eval.Walk(s.Items[i].Expr, func(e eval.Expression) bool {
+		c, column := e.(*eval.Column)
+		found = found || column && slices.ContainsFunc(s.Group, func(o SortKey) bool { return sameColumn(o.Expr, c) })
+		return !found
+	})
+	return found
+}
+
 // linkGroupKeysToItems finds the select item for each GROUP BY key, so that ROLLUP can set that item to NULL.
 func (s *Select) linkGroupKeysToItems() {
 	for i := range s.Group {

@@ -57,6 +57,9 @@ func columnsOf(plan *planner.Query, rows bool) []Column {
 		if texts := plan.CopyCollation(i); texts != 0 {
 			columns[i].Type.Collation = texts
 		}
+		if plan.ComputesFromRollupKey(i) {
+			columns[i].Flags &^= ColumnNotNull
+		}
 		if s := plan.Selects[0]; s.Rollup && plan.Columns[i].Table == nil && plan.IsRollupKey(i) {
 			columns[i].Flags &^= ColumnNotNull
 			if t := &columns[i].Type; eval.IsConstant(s.Items[i].Expr) && (t.IsTemporal() || t.Column == disk.TypeNull) { // the column is stored as text
