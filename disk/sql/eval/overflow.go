@@ -105,5 +105,8 @@ const BlobLength = 1 << 24
 // IntDigits is the display length of any integer, including its sign.
 const IntDigits = 21
 
+// DoubleColumnLength is the display length of a DOUBLE column that declares none.
+const DoubleColumnLength = 22
+
 // SumExtraDigits is the number of digits that MySQL adds to the precision of a sum (DECIMAL_LONGLONG_DIGITS).
 const SumExtraDigits = 22

@@ -40,6 +40,7 @@ type Call struct {
 	Unit        ast.Unit
 	typ         values.Type
 	isExactTime bool // see setTemporalType
+	isRevised   bool // the personality has revised functions
 	runsOnce    bool // see RunLockOnce
 	state       any  // set by `prepare` for use by `run`, and immutable afterwards
 }
@@ -74,8 +75,15 @@ func (c *Call) Operands() []eval.Expression { return c.Args }
 func (c *Call) Type() *values.Type          { return &c.typ }
 
 func (c *Call) argType(i int) *values.Type                         { return c.Args[i].Type() }
-func (c *Call) argLength(i int) int                                { return c.Args[i].Type().CharLength() }
 func (c *Call) evalString(ctx *eval.Context, i int) ([]byte, bool) { return ctx.EvalString(c.Args[i]) }
+
+// argLength returns the number of characters that a result reserves for an argument's text.
+func (c *Call) argLength(i int) int {
+	if c.isRevised {
+		return textLength(c.argType(i))
+	}
+	return c.argType(i).CharLength()
+}
 
 var builtins = indexByName(controlFunctions, groupingFunctions, mathFunctions, stringFunctions, searchFunctions, dateFunctions, clockFunctions,
 	cryptoFunctions, sessionFunctions, gtidFunctions, lockFunctions, xmlFunctions, spatialFunctions, jsonFunctions,
@@ -115,7 +123,7 @@ func (c *Call) Eval(ctx *eval.Context) values.Value {
 		}
 		return ctx.ToTemporal(v, &c.typ)
 	}
-	if c.typ.Fraction > 0 && v.Fraction() != c.typ.Fraction {
+	if c.typ.Fraction > 0 && (v.Fraction() != c.typ.Fraction || v.Kind == values.Time && c.typ.HasDate()) {
 		return ctx.ToFractional(&v, c.typ.TemporalKind(), c.typ.Fraction)
 	}
 	if v.Kind == values.String && len(v.Bytes()) > largeResult && !c.checkResultSize(ctx, len(v.Bytes())) {

@@ -233,7 +233,9 @@ func newStringCast(s *eval.Session, c *Call, to *ast.DataType) (eval.Expression,
 	}
 	length := to.Length
 	if length < 0 {
-		length = x.CharLength()
+		if length = x.CharLength(); s.Personality.HasRevisedFunctions() {
+			length = textLength(x)
+		}
 		if info.ID == collation.Binary {
 			if length *= eval.DerivationOf(x).Info.CharMax; x.LengthInBytes {
 				length = int(x.Length)

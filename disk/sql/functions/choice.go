@@ -30,6 +30,7 @@ func (c *Call) reviseChoice(s *eval.Session, candidates []eval.Expression) {
 		if c.typ.Float32 = c.typ.Column == disk.TypeFloat; c.typ.Decimals >= values.NotFixedDecimals {
 			c.typ.Length = eval.DoubleLength
 		}
+		c.fitFixedDecimals(types)
 	case class == values.ClassString:
 		if slices.ContainsFunc(types, func(t *values.Type) bool { return t.Class() == values.ClassDouble }) && c.typ.CharLength() < eval.DoubleLength {
 			c.setStringType(eval.DoubleLength, eval.DerivationOf(&c.typ))
@@ -46,6 +47,9 @@ func (c *Call) reviseChoice(s *eval.Session, candidates []eval.Expression) {
 		precision := min(max(whole+int(c.typ.Decimals), c.typ.Precision()), values.PrecisionMax)
 		c.typ.Digits = 0
 		c.typ.SetPrecision(precision, c.typ.Decimals)
+	case c.typ.Column == disk.TypeYear:
+		c.typ.Unsigned, c.typ.Length, c.typ.Digits = true, uint32(len("2155")), 0
+		c.typ.ResetClass()
 	case !c.typ.Column.IsInteger():
 	case signed && unsigned:
 		c.typ = eval.NumberType(disk.TypeDecimal, 0, 0, c.typ.Nullable)
@@ -53,6 +57,9 @@ func (c *Call) reviseChoice(s *eval.Session, candidates []eval.Expression) {
 	default:
 		if c.typ.Unsigned = !signed; unsigned {
 			c.typ.Column = disk.TypeLongLong
+		}
+		if signed && c.typ.Column == disk.TypeInt24 && slices.ContainsFunc(types, func(t *values.Type) bool { return t.Unsigned && t.Column == disk.TypeInt24 }) {
+			c.typ.Column = disk.TypeLong
 		}
 		c.typ.Digits = 0
 		if c.typ.ResetClass(); whole > c.typ.Precision() {

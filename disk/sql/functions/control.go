@@ -56,6 +56,16 @@ func (c *Call) setMergedLength(types ...*values.Type) {
 	c.typ.Length = uint32(length)
 }
 
+// fitFixedDecimals lengthens a floating-point result with fixed decimals, so that it holds the integer part of every input.
+func (c *Call) fitFixedDecimals(types []*values.Type) {
+	if c.typ.Class() != values.ClassDouble || c.typ.Decimals >= values.NotFixedDecimals {
+		return
+	}
+	for _, t := range types {
+		c.typ.Length = max(c.typ.Length, t.Length+uint32(c.typ.Decimals-t.Decimals))
+	}
+}
+
 // setMergedDigits sets the precision of a merged number. This is needed because the merged length does not count a
 // decimal point.
 func (c *Call) setMergedDigits(types ...*values.Type) {
@@ -96,6 +106,9 @@ func prepareIf(c *Call, s *eval.Session) error {
 		}
 		c.typ.Decimals, c.typ.Float32 = decimals, false
 		c.typ.Nullable, c.typ.Digits, c.typ.VariableScale, c.typ.Unsigned, c.typ.Zerofill = true, 0, true, unsigned, false
+		if yes.Column == disk.TypeDecimal && yes.Unsigned { // the length has no room for the result's sign
+			c.typ.Digits = uint8(yes.Precision())
+		}
 		if yes.Class() == values.ClassString && !(yes.IsTemporal() && yes.Merged) {
 			c.typ.Length, c.typ.LengthInBytes = uint32(yes.ByteLength()), !yes.IsTemporal()
 			if yes.IsTemporal() && yes.Coercibility == values.CoercibilityNumeric {
@@ -204,6 +217,7 @@ func prepareCoalesce(c *Call, s *eval.Session) error {
 	}
 	err := c.mergeArgs(s, false, indexes...)
 	c.setMergedLength(types...)
+	c.fitFixedDecimals(types)
 	if c.typ.Class() != values.ClassInt {
 		c.setMergedDigits(types...)
 	}

@@ -205,7 +205,7 @@ func prepareRound(c *Call, s *eval.Session) error {
 		to = min(to, values.ScaleMax)
 		less := int(t.Decimals) - to
 		precision := t.Precision() - less
-		if less > 0 && c.name == "round" {
+		if c.name == "round" && (less > 0 || negative && c.isRevised && precision < values.PrecisionMax) { // room for a carry
 			precision++
 		}
 		c.typ.SetPrecision(precision, uint8(to))

@@ -66,7 +66,7 @@ func (c *Call) revise(s *eval.Session) error {
 	case "unhex", "inet_aton":
 		c.warnOfNullResult()
 	case "last_insert_id":
-		c.typ.Unsigned = true
+		c.typ.Unsigned, c.typ.Length = true, eval.IntDigits
 	default:
 		c.reviseTemporal(s)
 	}
@@ -80,6 +80,15 @@ func (c *Call) revise(s *eval.Session) error {
 		c.setStringType(math.MaxUint16+1, eval.DerivationOf(t))
 	}
 	return nil
+}
+
+// textLength returns the number of characters that MySQL 8 reserves for a value's text. The length of a DOUBLE(M,D)
+// counts only its digits.
+func textLength(t *values.Type) int {
+	if t.Column == disk.TypeDouble {
+		return max(t.CharLength(), eval.DoubleColumnLength)
+	}
+	return t.CharLength()
 }
 
 // setDigits sets the precision of an integer result. It decides whether FLOOR(x / 7) is an integer or a DECIMAL.
@@ -154,6 +163,7 @@ func (c *Call) reviseArguments(s *eval.Session) (err error) {
 	if !s.Personality.HasRevisedFunctions() {
 		return nil
 	}
+	c.isRevised = true
 	if c.name == "json_length" && len(c.Args) == 2 { // the path may have wildcards
 		part, err := NewByName(s, "json_extract", c.Args...)
 		c.Args = []eval.Expression{part}

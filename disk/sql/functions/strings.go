@@ -403,7 +403,7 @@ func Trim(s *eval.Session, args []eval.Expression, leading, trailing bool) (eval
 	if !leading && !trailing {
 		leading, trailing = true, true
 	}
-	c := &Call{Args: args, state: [2]bool{leading, trailing}}
+	c := &Call{Args: args, state: [2]bool{leading, trailing}, isRevised: s.Personality.HasRevisedFunctions()}
 	c.builtin = &builtin{name: "trim", run: func(c *Call, ctx *eval.Context) values.Value {
 		if len(c.Args) == 1 {
 			return trimSpaces(c, ctx, leading, trailing)

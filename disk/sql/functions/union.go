@@ -46,7 +46,7 @@ func UnionType(s *eval.Session, types []*values.Type) (*values.Type, error) {
 	c.typ.ResetClass()
 	c.setMergedLength(types...)
 	if c.typ.Class() == values.ClassString && !c.typ.IsTemporal() {
-		c.mergeUnionStrings(types)
+		c.mergeUnionStrings(s, types)
 	}
 	switch c.typ.Class() {
 	case values.ClassDouble:
@@ -102,11 +102,14 @@ func enumWithNull(types []*values.Type) (*values.Type, bool) {
 }
 
 // mergeUnionStrings widens the result for inputs that are not strings, and chooses how ENUM and SET are stored.
-func (c *Call) mergeUnionStrings(types []*values.Type) {
+func (c *Call) mergeUnionStrings(s *eval.Session, types []*values.Type) {
 	members, fixed, numbers := false, false, true
 	for i, t := range types {
 		if i > 0 && t.Column == disk.TypeDouble && t.Name == "" {
 			c.typ.Length = max(c.typ.Length, uint32(computedDouble*eval.CollationInfo(c.typ.Collation).CharMax))
+		}
+		if t.Column == disk.TypeDouble && s.Personality.HasRevisedFunctions() {
+			c.typ.Length = max(c.typ.Length, uint32(textLength(t)*eval.CollationInfo(c.typ.Collation).CharMax))
 		}
 		members = members || t.Column == disk.TypeEnum || t.Column == disk.TypeSet
 		fixed = fixed || t.Column == disk.TypeString

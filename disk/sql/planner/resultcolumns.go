@@ -358,8 +358,9 @@ func (q *Query) CreateTableColumn(s *eval.Session, i int) disk.Column {
 	if t := *q.Columns[i].Type; q.Union == nil && (t.Column.IsInteger() || t.Column == disk.TypeYear || t.Column == disk.TypeBit) && (t.Class() == values.ClassDecimal || t.Class() == values.ClassInt) {
 		if k, ok := q.Selects[0].Items[i].Expr.(eval.ResultTyper); ok {
 			if kept, ok := k.IntegerColumnType(); ok {
-				t.ResetClass()
-				t.Column = kept
+				if t.ResetClass(); !s.Personality.HasRevisedFunctions() {
+					t.Column = kept
+				}
 				return ColumnForType(q.Columns[i].Name, &t)
 			}
 		}
@@ -378,6 +379,16 @@ func (q *Query) CreateTableColumn(s *eval.Session, i int) disk.Column {
 	if t := q.Columns[i].Type; q.Union == nil && c.Type == disk.TypeVarChar && t.LengthInBytes { // round up to whole characters
 		info, _ := collation.Lookup(c.Collation)
 		c.Length = (t.ByteLength() + info.CharMax - 1) / info.CharMax * info.CharMax
+	}
+	if q.Union == nil && c.Type == disk.TypeDouble && s.Personality.HasRevisedFunctions() { // the computed length is too short for a quotient or a sum
+		switch e := q.Selects[0].Items[i].Expr.(type) {
+		case *expressions.Arithmetic, *expressions.Negation:
+			c.Length = max(c.Length, eval.DoubleColumnLength)
+		case *functions.Call:
+			if _, keeps := e.IntegerColumnType(); !keeps && !isAnyValue(e) {
+				c.Length = max(c.Length, eval.DoubleColumnLength)
+			}
+		}
 	}
 	if q.Union == nil && c.Type == disk.TypeLongLong && c.Length <= intDigits {
 		switch q.Selects[0].Items[i].Expr.(type) {
