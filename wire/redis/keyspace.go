@@ -245,6 +245,7 @@ func swapDB(c *command.Call) {
 	if err == nil && a != b {
 		w.noteSwap(uint16(a), uint16(b))
 		w.server.keylessChanges.Add(1)
+		w.emptied = w.emptied || w.server.tracking.Any()
 	}
 	w.space.Select(w.current.db)
 	w.serveDatabases(uint16(a), uint16(b))

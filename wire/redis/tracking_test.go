@@ -64,3 +64,13 @@ func TestExpiryArrivesAtTheNextTick(t *testing.T) {
 		}
 	}
 }
+
+func TestSwapInvalidatesAllKeys(t *testing.T) {
+	for _, swap := range []string{"swapdb 0 1", "multi; swapdb 1 0; exec"} {
+		r := newRig(t)
+		reader, writer := r.dial(), r.dial()
+		reader.pipeline("set k v; hello 3; client tracking on; get k")
+		writer.pipeline(swap)
+		reader.expectNext("invalidate\r\n_\r\n")
+	}
+}
