@@ -147,7 +147,7 @@ func (n *Node) listenBackups() {
 	}
 	if srv := n.redis.server; srv != nil {
 		keys.Databases, keys.Functions, keys.LoadFunctions = int(n.config.Redis.Settings.Int("databases")), srv.Functions, n.redis.loadEverywhere
-		keys.Users, keys.Loads, keys.IsReadOnly = srv.UserLines, n.redis.countLoads, srv.IsReadOnlyReplica
+		keys.Users, keys.Loads, keys.IsReadOnly, keys.ServeBlocked = srv.UserLines, n.redis.countLoads, srv.IsReadOnlyReplica, srv.ServeBlocked
 	}
 	s := &backup.Service{Release: n.config.Version, Log: n.log, Keys: keys}
 	if n.mysql != nil {

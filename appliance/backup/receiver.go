@@ -171,6 +171,9 @@ func (r *receiver) storeItem(item *record.Record, encoded []byte) (err error) {
 	if err != nil {
 		return fmt.Errorf("key %.100q: %w", item.Key, err)
 	}
+	if item.Type == record.TypePacked && k.ServeBlocked != nil {
+		k.ServeBlocked(db, item.Key)
+	}
 	r.pending = r.pending[len(encoded):]
 	return nil
 }
