@@ -104,7 +104,7 @@ func (x *ends) takePublished() (list []ended, lost bool) {
 // processEndedKeys publishes the events of keys that have ended since the last tick.
 func (w *worker) processEndedKeys() {
 	srv := w.server
-	if srv.watchEnds(); srv.oldestScript() != nil { // the events of a running script are published only after it ends
+	if srv.watchEnds(); srv.hasSlowScript() {
 		return
 	}
 	w.publishEnds()
@@ -145,7 +145,7 @@ const checkedStreamsMax = 256
 // Redis command, such as a memcache client. Observing all writes instead would slow them down.
 func (w *worker) checkAwaitedStreams() {
 	srv := w.server
-	if !srv.waiters.Any() || srv.oldestScript() != nil || srv.pause.active(w.SeenMS) || w.current != nil {
+	if !srv.waiters.Any() || srv.hasSlowScript() || srv.pause.active(w.SeenMS) || w.current != nil {
 		return
 	}
 	for _, k := range srv.waiters.Sample(checkedStreamsMax, func(t *waiter) bool { return t.row.Name == "xreadgroup" }) {

@@ -174,7 +174,7 @@ func (s *session) feedReplica() bool {
 	w := s.worker
 	w.call.Space = w.space
 	defer w.space.Select(s.db)
-	return s.syncing.More(&w.call, w.server.oldestScript() != nil)
+	return s.syncing.More(&w.call, w.server.hasSlowScript())
 }
 
 // unfollow cleans up after a replica's connection has ended. A fully synchronized replica may resume later.

@@ -103,3 +103,10 @@ func (srv *Server) oldestScript() (oldest *scriptRun) {
 	}
 	return oldest
 }
+
+// hasSlowScript reports whether a script has run so long that background work must not wait for its locks. Such work
+// cannot wait for a moment without any script, because a busy server with many loops has none.
+func (srv *Server) hasSlowScript() bool {
+	r := srv.oldestScript()
+	return r != nil && (r.lasts() >= scriptPatience || srv.busy.Load() != nil)
+}

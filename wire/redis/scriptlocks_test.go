@@ -6,7 +6,9 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
+	"github.com/pandabeardb/panda/internal/testenv"
 	"github.com/pandabeardb/panda/wire/redis/resp"
 	"github.com/pandabeardb/panda/wire/redis/script"
 )
@@ -103,6 +105,61 @@ func TestConfinedScriptsRunInParallel(t *testing.T) {
 	}
 	if got := <-ended; !strings.Contains(got, "killed") {
 		t.Errorf("the endless script: %q", got)
+	}
+}
+
+// showYoungScript makes a loop appear to run a script that has only just begun, however long the test takes.
+func (r *rig) showYoungScript(loop int) {
+	run := &scriptRun{w: r.server.workers[loop]}
+	run.state.Store(int64(sinceStart()+time.Hour)<<runFlagBits | runsScript)
+	run.w.running.Store(run)
+}
+
+// A busy server with many loops is never without a running script.
+func TestShortScriptsDelayNoMessages(t *testing.T) {
+	r := newRigWith(t, 64<<20, true).as72()
+	writer, reader, consumer, replica := r.dial(), r.dial(), r.dial(), r.dial()
+	replica.send("psync", "?", "-1")
+	replica.out.Advance(replica.out.Len())
+	writer.pipeline("set k v px 50; xgroup create s g $ mkstream")
+	reader.pipeline("hello 3; client tracking on; get k")
+	consumer.pipeline("xreadgroup group g c block 0 streams s >")
+	r.showYoungScript(1)
+	r.putDirectly([]byte("s"))
+	r.tick(100)
+	r.tick(100)
+	reader.expectNext("invalidate")
+	consumer.expectNext("-WRONGTYPE")
+	if sent, _ := replica.out.Plain(); !strings.Contains(string(sent), "DEL\r\n$1\r\nk\r\n") {
+		t.Errorf("the replica got %q", sent)
+	}
+}
+
+// A script that has written keeps its group of changes open. The group must close when that script ends, because another
+// one may be running at the next tick. No loop waits for that.
+func TestReplicaGetsChangesAfterAWritingScript(t *testing.T) {
+	for _, requests := range []string{"set k v", "set k v; wait 1 0"} {
+		r := newRigWith(t, 64<<20, true)
+		r.dial() // the next client is on loop 0
+		writer, _, replica := r.dial(), r.dial(), r.dial()
+		replica.send("psync", "?", "-1")
+		space, name := r.server.workers[1].space, []byte("scripted")
+		r.showYoungScript(1)
+		space.LockConfined([][]byte{name}, r.nowMS)
+		if err := space.SetString(name, name, 0); err != nil {
+			t.Fatal(err)
+		}
+		group := r.server.env.Effects.Open()
+		if writer.pipeline(requests); !writer.parked {
+			r.server.Tick(0, r.nowMS)
+		}
+		space.Unlock()
+		testenv.Await(t, "the group to close without another turn", func() bool { return r.server.env.Effects.Given() >= group })
+		testenv.Await(t, "the changes of "+requests, func() bool {
+			r.resume()
+			sent, _ := replica.out.Plain()
+			return strings.Contains(string(sent), "scripted") && strings.Contains(string(sent), "GETACK") == writer.parked
+		})
 	}
 }
 

@@ -260,8 +260,8 @@ func (s *Server) Tick(loop int, nowMS int64) {
 			limit.searchedAt.Store(0) // memcache and replication also store keys
 			s.workers[0].holdLimit(limit)
 		}
-		if len(s.replica.Replicas.All()) > 0 {
-			s.env.Effects.FlushSoon()
+		if replicas := s.replica.Replicas.All(); len(replicas) > 0 {
+			replicas[0].Feed.CloseGroup() // for all replicas
 		}
 		if s.counts.sample(nowMS, s.commandsDone()) {
 			s.workers[0].storeStats()

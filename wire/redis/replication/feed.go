@@ -34,6 +34,7 @@ var ErrReplicaBehind = errors.New("feed: the replica is too far behind")
 type Feed struct {
 	stream *effects.Stream
 	queue  *effects.Queue
+	wake   func()
 	translator
 	encoder rdb.Encoder
 	payload []byte
@@ -59,6 +60,8 @@ type Feed struct {
 	asked    atomic.Pointer[AckRequest] // the latest request
 	answered uint64                     // the number of the last request that was sent
 
+	closing atomic.Bool // CloseGroup's goroutine is running
+
 	lead func() (ahead int64, group record.Group) // see padding.go; nil: the stream gets no padding
 }
 
@@ -77,7 +80,7 @@ type placed struct {
 // NewFeed starts to follow a store's changes. A dump that begins afterwards contains all earlier changes. The callback
 // `wake` is called when there is something to send.
 func NewFeed(stream *effects.Stream, databases func() []uint16, queueBytesMax int, wake func()) *Feed {
-	f := &Feed{stream: stream, queue: effects.NewQueue(queueBytesMax, wake), waiting: map[key]bool{}, dumping: true}
+	f := &Feed{stream: stream, queue: effects.NewQueue(queueBytesMax, wake), wake: wake, waiting: map[key]bool{}, dumping: true}
 	stream.FlushSoon() // earlier changes are in the dump
 	stream.Follow(f.queue)
 	f.databases, f.held, f.selected = slices.Clone(databases()), map[key]*held{}, -1
@@ -86,6 +89,30 @@ func NewFeed(stream *effects.Stream, databases func() []uint16, queueBytesMax in
 
 // Close stops following the store's changes.
 func (f *Feed) Close() { f.stream.Detach(f.queue) }
+
+// CloseGroup is like Stream.FlushSoon. If scripts or transactions hold the group open, it also starts a goroutine that
+// waits for them, because on a busy server the next attempt would meet other ones. Any goroutine may call it.
+func (f *Feed) CloseGroup() bool {
+	if f.stream.FlushSoon() {
+		return true
+	}
+	if !f.closing.Swap(true) {
+		go func() {
+			f.stream.Flush()
+			f.closing.Store(false)
+			f.wake()
+		}()
+	}
+	return false
+}
+
+// demand reports whether the feed has received a group. If not, it asks for the group, but does not wait.
+func (f *Feed) demand(group record.Group) bool {
+	if f.stream.Given() < group && f.CloseGroup() && f.stream.Given() < group {
+		f.stream.Flush() // only wakes the log's writer
+	}
+	return f.stream.Given() >= group
+}
 
 // Note records the keys that change while the dump is being sent, so that they are sent after the dump.
 func (f *Feed) Note() error {
@@ -232,10 +259,10 @@ func (f *Feed) Append(dst []byte, s *object.Space, nowMS int64) (out []byte, mor
 	}
 	f.replaced = nil
 	if q != nil && q.Number > f.answered {
-		whole = f.stream.Flush() >= q.Group
+		whole = f.demand(q.Group)
 	}
-	if f.due != nil && f.stream.FlushSoon() && f.stream.Given() < f.dueAfter {
-		f.stream.Flush() // only wakes the log's writer
+	if f.due != nil {
+		f.demand(f.dueAfter)
 	}
 	for from, given := len(dst), f.stream.Given(); ; {
 		if err := f.sendWhole(s, nowMS, from+appendBytesMax); err != nil {
