@@ -46,7 +46,8 @@ func (m *redisMembership) Publish(loop int, command string, channel, message []b
 
 // TableEpoch implements redis.Cluster.
 func (m *redisMembership) TableEpoch() uint64 {
-	if table := m.node.member.Router.Load(); table != nil {
+	n := m.node
+	if table := n.member.Router.Load(); table != nil && (!n.config.Cluster.Confirms() || n.member.Leased()) {
 		return table.Epoch
 	}
 	return 0

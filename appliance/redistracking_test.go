@@ -1,7 +1,11 @@
 package appliance
 
 import (
+	"errors"
 	"fmt"
+	"io"
+	"net"
+	"os"
 	"testing"
 
 	"github.com/pandabeardb/panda/cluster/route"
@@ -64,4 +68,39 @@ func TestTrackingInACluster(t *testing.T) {
 
 	joinTo(t, startMember(t, "host2", redisSettings(t, "")...), nodes[0])
 	exchange(t, listener, "", "*3\r\n$7\r\nmessage\r\n$20\r\n__redis__:invalidate\r\n*-1\r\n")
+}
+
+// A node refuses BCAST and replicas while other nodes own slots, so it must not keep those that came earlier.
+func TestClientsOfAllKeysAreClosedWhenSlotsLeave(t *testing.T) {
+	n := startMember(t, "host0", redisSettings(t, "")...)
+	if err := n.member.Init(2); err != nil {
+		t.Fatal(err)
+	}
+	untilAgreed(t, []*Node{n})
+	other, broadcast, replica := dial(t, redisAddr(n)), dial(t, redisAddr(n)), dial(t, redisAddr(n))
+	wantReply(t, redisClient(t, n), "OK", "set", "k", "v")
+	exchange(t, other, "CLIENT TRACKING ON\r\n", "+OK\r\n")
+	exchange(t, broadcast, "CLIENT TRACKING ON BCAST\r\n", "+OK\r\n")
+	exchange(t, replica, "PSYNC ? -1\r\n", "+FULLRESYNC")
+	joinTo(t, startMember(t, "host1", redisSettings(t, "")...), n)
+	for name, c := range map[string]net.Conn{"the client with BCAST": broadcast, "the replica": replica} {
+		if _, err := io.Copy(io.Discard, c); errors.Is(err, os.ErrDeadlineExceeded) {
+			t.Errorf("%s is still connected", name)
+		}
+	}
+	exchange(t, other, "PING\r\n", "+PONG\r\n")
+}
+
+// A node that is cut off does not learn of its successor, but it loses its lease first.
+func TestLostLeaseInvalidatesAllKeys(t *testing.T) {
+	n := startMember(t, "host0", redisSettings(t, "", "cluster.level", "quorum")...)
+	if err := n.member.Init(1); err != nil {
+		t.Fatal(err)
+	}
+	untilAgreed(t, []*Node{n})
+	wantReply(t, redisClient(t, n), "OK", "set", "k", "v")
+	c := dial(t, redisAddr(n))
+	exchange(t, c, "CLIENT REPLY SKIP\r\nHELLO 3\r\nCLIENT TRACKING ON\r\n", "+OK\r\n")
+	n.member.EndLease()
+	exchange(t, c, "", ">2\r\n$10\r\ninvalidate\r\n_\r\n")
 }

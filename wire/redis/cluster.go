@@ -18,7 +18,8 @@ type Cluster interface {
 	NodeID() uint16
 	// Owns reports whether this node executes the requests of a slot.
 	Owns(slot uint16) bool
-	// TableEpoch returns the epoch of the cluster's slot table, or 0 outside a cluster.
+	// TableEpoch returns the epoch of the cluster's slot table. It returns 0 outside a cluster, and while the node lacks
+	// the lease that it needs, because it may then have missed a newer table.
 	TableEpoch() uint64
 	// Partial reports whether clients see a single keyspace, part of which is owned by other nodes.
 	Partial() bool

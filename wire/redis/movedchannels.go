@@ -10,8 +10,8 @@ import (
 // In Redis Cluster, the messages of a shard channel reach only the owner of the channel's slot. When the slot moves, the
 // node ends the subscriptions with a `sunsubscribe` message, so that the clients subscribe again on the new owner.
 
-// SlotsChanged must be called after each new slot table has taken effect. Any goroutine may call it.
-func (srv *Server) SlotsChanged() {
+// noteMovedChannels ends the subscriptions to the shard channels of other nodes.
+func (srv *Server) noteMovedChannels() {
 	owns, redirects := srv.env.Cluster.OwnSlots()
 	if !redirects {
 		return

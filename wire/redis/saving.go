@@ -125,6 +125,7 @@ func (s *session) Follow(address, port string) (c *replication.Replica, offset i
 	if srv.env.Effects == nil {
 		return nil, 0
 	}
+	srv.checkReplicatedSlots() // earlier moves do not concern this replica
 	c = &replication.Replica{ID: newRunID(), Address: s.replicaAddress(address), Port: port}
 	c.SetWake(s.nudge)
 	c.Feed = replication.NewFeed(srv.env.Effects, srv.env.Objects.Databases, srv.replicaOutputLimit(), c.Wake)

@@ -87,6 +87,8 @@ type Server struct {
 	generalPathOnly bool // tests: no command takes the short path
 	clockFrozen     bool // tests: time passes only between turns
 
+	replicatedSlots replicatedSlots
+
 	clients       clients
 	users         *acl.Users
 	refusals      acl.Log
