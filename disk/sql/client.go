@@ -89,10 +89,11 @@ func SelectSchema(s *Session, name string) error {
 	return s.Use(string(converted))
 }
 
-// canUse reports whether this server has a database, and the client may access it.
+// canUse reports whether a database exists, and the client may access it.
 func canUse(s *Session, schema string) bool {
 	schema = s.server.foldName(schema)
 	exists, _ := s.server.hasSchema(schema) // Use reports an error
+	exists = exists || s.route != nil && s.route.locate(schema).Exists
 	g := s.privilegeChecker()
 	return exists && (g == nil || g.CheckSchemaAccess(schema) == nil)
 }
