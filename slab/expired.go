@@ -25,7 +25,7 @@ func (s *Store) KeepEnded(on bool) { s.keepsEnded.Store(on) }
 
 // SetRecovering sets whether a log is being replayed. Its later records may extend a TTL that has ended by now, so
 // eviction then removes an expired item only if it may evict a live one, or if Restore would otherwise fail. With a
-// tier, it treats expired items like live ones.
+// tier that has room, it treats expired items like live ones.
 func (s *Store) SetRecovering(on bool) { s.recovers.Store(on) }
 
 // EarliestNowMS returns a lower bound on the time of any later request. A loop reads the clock only between requests, so
@@ -67,10 +67,31 @@ func (sh *shard) reclaimableKind(it Item, nowMS int64) Kind {
 	if kind != KindExpire {
 		return kind
 	}
-	if s.refillsTier() || (s.recovers.Load() || s.mayOutliveStep(it, nowMS) || s.awaitsOwner(it, 0)) && !s.mayEvict(it) {
+	if s.refillsExpired() || (s.recovers.Load() || s.mayOutliveStep(it, nowMS) || s.awaitsOwner(it, 0)) && !s.mayEvict(it) {
 		return 0
 	}
 	return kind
+}
+
+// refillsExpired reports whether recovery moves expired values to the tier, in case the log extends their TTL.
+func (s *Store) refillsExpired() bool { return s.refillsTier() && !s.tiering.crowded.Load() }
+
+// dropExpiredIfCrowded removes the expired values from the tier before they displace live ones, as they would after
+// memory or the tier has been made smaller. No more expired values go to the tier afterwards.
+func (h *Handle) dropExpiredIfCrowded(nowMS int64) {
+	s := h.s
+	if !s.refillsExpired() || !s.tiering.tier.IsNearlyFull() && !s.tierStubsFull() || s.tiering.crowded.Swap(true) {
+		return
+	}
+	for i := range s.shards {
+		h.restoreDiscardShard(uint16(i), func(it Item) bool {
+			isExpired := it.OnTier() && it.has(bitExpiry) && it.expired(nowMS)
+			if isExpired {
+				s.shards[i].countDead(&h.tally, it)
+			}
+			return isExpired
+		})
+	}
 }
 
 // makeRoomToRestore is Restore's last resort after a failed search for memory, and reports whether another attempt is

@@ -131,6 +131,7 @@ func (h *Handle) RestoreLeading(changes []Change, nowMS int64) (done int, err er
 		foreseeBucket(h.s.shards[k.Slot&h.s.shardMask].index.foresee(k.Hash))
 	}
 	for done < len(changes) && err == nil {
+		h.dropExpiredIfCrowded(nowMS)
 		rest, n := changes[done:], 0
 		if rest[0].Packed {
 			n, err = h.restoreObjects(rest, nowMS)
@@ -264,7 +265,11 @@ func (l *Locked) restore(c *Change, nowMS int64) error {
 			return err
 		}
 		c.item = Item{}
-	case finds || l.slot == nil:
+	case finds:
+	case l.slot == nil:
+		if at := c.Spec.ExpiresAtMS; c.Kind == KindTouch && (at == 0 || at > nowMS) && l.sh.counts.reclaimed > 0 {
+			l.sh.counts.lateTouches++
+		}
 	case c.Kind == KindTouch:
 		it, ok := l.expireAt(l.found(), c.Spec.ExpiresAtMS)
 		if !ok {
@@ -386,13 +391,13 @@ func (h *Handle) RestoreDiscard(slots *[Slots]bool) {
 		}
 		if i := slot & h.s.shardMask; !done[i] {
 			done[i] = true
-			h.restoreDiscardShard(i, slots)
+			h.restoreDiscardShard(i, func(it Item) bool { return slots[it.stamp()&(Slots-1)] && it.DB() != tableDB })
 		}
 		h.s.RestoreFlush(uint64(slot))
 	}
 }
 
-func (h *Handle) restoreDiscardShard(shard uint16, slots *[Slots]bool) {
+func (h *Handle) restoreDiscardShard(shard uint16, discards func(Item) bool) {
 	l := h.Lock(&Key{Slot: shard})
 	defer l.unlockRestored()
 	x := &l.sh.index
@@ -402,7 +407,7 @@ func (h *Handle) restoreDiscardShard(shard uint16, slots *[Slots]bool) {
 			h.s.prefetchItems(b)
 			for m := *meta(b) & tagHighs; m != 0; m &= m - 1 {
 				l.slot = slot(b, bits.TrailingZeros64(m)>>3)
-				if it := l.found(); slots[it.stamp()&(Slots-1)] && it.DB() != tableDB {
+				if it := l.found(); discards(it) {
 					l.restoreRemoves(hash(h.s.seed, it.DB(), it.Key()))
 				}
 			}

@@ -36,7 +36,7 @@ type shard struct {
 // shardCounts are a shard's part of Stats, under its lock.
 type shardCounts struct {
 	totalItems, bytes                  int64
-	evictions, reclaimed               int64
+	evictions, reclaimed, lateTouches  int64
 	expiredUnfetched, evictedUnfetched int64
 	evictedActive                      int64
 }

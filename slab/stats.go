@@ -12,6 +12,7 @@ type Stats struct {
 	IndexBytes       int64
 	Evictions        int64
 	Reclaimed        int64 // expired or flushed items removed, except by Crawl
+	LateTouches      int64 // TTL extensions for which Restore found no item, after it had removed expired ones to make room
 	ExpiredUnfetched int64
 	EvictedUnfetched int64
 	EvictedActive    int64
@@ -45,6 +46,7 @@ func (s *Store) Stats() Stats {
 		t.Bytes += c.bytes
 		t.Evictions += c.evictions
 		t.Reclaimed += c.reclaimed
+		t.LateTouches += c.lateTouches
 		t.ExpiredUnfetched += c.expiredUnfetched
 		t.EvictedUnfetched += c.evictedUnfetched
 		t.EvictedActive += c.evictedActive

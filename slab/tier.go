@@ -17,6 +17,8 @@ type Tier interface {
 	Delete(ref TierRef, headLen, keyLen, valueLen int)
 	// Live reports whether the tier still holds the value at ref.
 	Live(ref TierRef) bool
+	// IsNearlyFull reports whether the tier will soon drop values to make room.
+	IsNearlyFull() bool
 	// Read calls `use` with a borrowed value, or returns an error. It waits for the disk; see Item.ReadValue.
 	Read(ref TierRef, headLen, keyLen, valueLen int, use func(value []byte)) error
 }
@@ -75,6 +77,8 @@ const (
 type tiering struct {
 	tier  Tier
 	rules atomic.Pointer[TierRules]
+	// crowded means that recovery has run short of room; see dropExpiredIfCrowded.
+	crowded atomic.Bool
 
 	// Guarded by Store.reclaiming.
 	write    tierWrite
@@ -456,7 +460,7 @@ func (s *Store) TierHolds(head, key []byte, ref TierRef) (holds, read bool) {
 	s.atTier(head, key, ref, func(sh *shard, slot *uint64, it Item) {
 		nowMS := s.nowMS.Load()
 		kind := sh.deadKind(it, nowMS)
-		holds, read = kind == 0 || kind == KindExpire && (s.refillsTier() || s.keepsExpired(it, nowMS)), *slot&freqMask != 0
+		holds, read = kind == 0 || kind == KindExpire && (s.refillsExpired() || s.keepsExpired(it, nowMS)), *slot&freqMask != 0
 	})
 	return holds, read
 }

@@ -81,3 +81,15 @@ func TestRecoveryWithTierKeepsSmallItems(t *testing.T) {
 		t.Errorf("with too many small items: %d evictions, recovering %t", r.s.Stats().Evictions, r.s.recovers.Load())
 	}
 }
+
+func TestRecoveryWithSmallerTierDropsExpiredValuesFirst(t *testing.T) {
+	r := newTierReplay(t)
+	const count = 1000
+	r.tier.most = 4 * count
+	r.apply(KindSet, "live", count, 4000, 0)
+	r.apply(KindSet, "expired", 10*count, 4000, testStartMS-1)
+	r.apply(KindSet, "later", 2*count, 4000, 0)
+	if n := r.live("live", count); n != count || r.tier.dropped > 0 {
+		t.Errorf("%d of %d items are left, and the tier has dropped %d values", n, count, r.tier.dropped)
+	}
+}

@@ -67,6 +67,8 @@ func (s *shelf) Live(ref TierRef) bool {
 	return ok
 }
 
+func (s *shelf) IsNearlyFull() bool { return s.count() > s.most-s.most/4 }
+
 func (s *shelf) Read(TierRef, int, int, int, func([]byte)) error {
 	panic("these tests restore no partial writes")
 }

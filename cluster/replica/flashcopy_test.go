@@ -49,6 +49,7 @@ func (n *flashNode) Append(_ slab.TierKind, _, _ []byte, pieces [][]byte) (slab.
 }
 
 func (n *flashNode) Delete(ref slab.TierRef, _, _, _ int) { delete(n.values, ref) }
+func (n *flashNode) IsNearlyFull() bool                   { return false }
 func (n *flashNode) Live(ref slab.TierRef) bool           { return n.values[ref] != nil }
 
 func (n *flashNode) Read(slab.TierRef, int, int, int, func([]byte)) error {

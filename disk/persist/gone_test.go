@@ -61,3 +61,41 @@ func TestRemovedKeysDoNotReturn(t *testing.T) {
 		r.close()
 	}
 }
+
+// Recovery may remove a key whose first TTL has ended before the log extends it. That is an eviction: a client that finds
+// the key missing must not get it back after the next start.
+func TestKeyRemovedBeforeItsTouchDoesNotReturn(t *testing.T) {
+	c := testConfig(diotest.New(), ModeLog, FsyncEverySecond)
+	nowMS := int64(testNowMS)
+	c.NowMS = func() int64 { return nowMS }
+	start := func(limit int64) *rig {
+		store, err := slab.New(slab.Config{LimitBytes: limit, Shards: 16, Loops: 2, Evict: true, Seed: 1, StartMS: nowMS})
+		if err != nil {
+			t.Fatal(err)
+		}
+		r := &rig{t: t, store: store}
+		if r.k, err = Open(c, store); err != nil {
+			t.Fatal(err)
+		}
+		return r
+	}
+	r := start(96 << 20)
+	for i := range 10_000 { // 50 MB, twice as much as the next recovery may use
+		r.set(0, fmt.Sprint("key-", i), make([]byte, 5000), slab.Spec{Evictable: true, ExpiresAtMS: nowMS + 1000})
+	}
+	const touched = 40
+	for i := range touched {
+		r.touch(0, fmt.Sprint("key-", i*100), 0)
+	}
+	r.close()
+	nowMS += 2000
+	r = start(8 << 20)
+	want := r.contents()
+	if evicted := int(r.k.Recovery().Evicted); evicted == 0 || len(want)+evicted != touched {
+		t.Errorf("with little memory, %d keys are left and %d count as evicted", len(want), evicted)
+	}
+	r.close()
+	r = start(96 << 20)
+	sameContents(t, r.contents(), want)
+	r.close()
+}

@@ -75,7 +75,8 @@ func (k *Keyspace) recover() (*effectlog.Tail, error) {
 		delete(k.states, record.Journal)
 	}
 	k.logWritten.Store(r.LogBytes)
-	if r.Evicted = k.store.Stats().Evictions; k.config.TierEvictions != nil {
+	stats := k.store.Stats()
+	if r.Evicted = stats.Evictions + stats.LateTouches; k.config.TierEvictions != nil {
 		r.Evicted += k.config.TierEvictions()
 	}
 	r.Took = time.Since(begun)

@@ -31,6 +31,7 @@ func (m *memoryTier) Append(_ slab.TierKind, _, _ []byte, pieces [][]byte) (slab
 
 func (m *memoryTier) Delete(ref slab.TierRef, _, _, _ int) { delete(m.values, ref) }
 
+func (m *memoryTier) IsNearlyFull() bool         { return false }
 func (m *memoryTier) Live(ref slab.TierRef) bool { return m.values[ref] != nil }
 
 func (m *memoryTier) Read(ref slab.TierRef, _, _, _ int, use func([]byte)) error {

@@ -133,6 +133,14 @@ func (t *Tier) takes(f *file, bucket Bucket) bool {
 		!slices.ContainsFunc(t.files, func(f *file) bool { return !f.failed && f.Bucket == Default }))
 }
 
+// IsNearlyFull reports whether so few pages are free that the oldest one will soon be dropped.
+func (t *Tier) IsNearlyFull() bool {
+	const freePart = 16
+	t.lock.Lock()
+	defer t.lock.Unlock()
+	return t.usable(Default) <= 1+len(t.pages)/freePart
+}
+
 // usable returns the number of free pages in the files that accept the bucket.
 func (t *Tier) usable(bucket Bucket) (n int) {
 	for _, f := range t.files {

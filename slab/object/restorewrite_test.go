@@ -26,6 +26,7 @@ func (o *oneValueTier) Append(_ slab.TierKind, _, _ []byte, pieces [][]byte) (sl
 }
 
 func (o *oneValueTier) Delete(slab.TierRef, int, int, int) { o.value = nil }
+func (o *oneValueTier) IsNearlyFull() bool                 { return false }
 func (o *oneValueTier) Live(slab.TierRef) bool             { return o.value != nil }
 
 func (o *oneValueTier) Read(_ slab.TierRef, _, _, _ int, use func([]byte)) error {

@@ -49,6 +49,8 @@ func (t tierStore) Delete(ref slab.TierRef, headLen, keyLen, valueLen int) {
 
 func (t tierStore) Live(ref slab.TierRef) bool { return t.tier.Live(tier.Ref(ref)) }
 
+func (t tierStore) IsNearlyFull() bool { return t.tier.IsNearlyFull() }
+
 func (t tierStore) Read(ref slab.TierRef, headLen, keyLen, valueLen int, use func([]byte)) error {
 	return t.tier.ReadWait(tier.Ref(ref), tier.RecordSize(headLen, keyLen, valueLen), use)
 }

@@ -27,6 +27,7 @@ func (s *sliceTier) Append(_ slab.TierKind, _, _ []byte, pieces [][]byte) (slab.
 }
 
 func (s *sliceTier) Delete(ref slab.TierRef, _, _, _ int) { s.values[ref.Page] = nil }
+func (s *sliceTier) IsNearlyFull() bool                   { return false }
 func (s *sliceTier) Live(ref slab.TierRef) bool           { return s.values[ref.Page] != nil }
 
 func (s *sliceTier) Read(ref slab.TierRef, _, _, _ int, use func([]byte)) error {
