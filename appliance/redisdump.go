@@ -104,7 +104,7 @@ func (p *redisPart) loadFiles() (err error) {
 	for i, name := range names {
 		err := p.loadFile(name)
 		if errors.Is(err, aof.ErrEnd) && i == len(names)-1 && p.config.Redis.Settings.On("aof-load-truncated") {
-			p.log.Warn("[redis] the file ends in an incomplete command, which was not run", "file", name)
+			p.log.Warn("[redis] the file ends in an incomplete command or transaction, which was not run", "file", name)
 			err = nil
 		}
 		if err != nil {
@@ -161,12 +161,15 @@ func (p *redisPart) loadFile(name string) error {
 	}
 	began, read := time.Now(), &counted{in: rest, show: show}
 	r := aof.NewReader(read)
-	commands, err := p.server.Replay(func() ([][]byte, error) {
+	done, err := p.server.Replay(func() ([][]byte, error) {
 		p.awaitLog()
 		return r.Next()
 	})
+	if done.Failed > 0 {
+		p.log.Warn("[redis] commands in the file have failed, so the data may differ from Redis's", "file", name, "failed", done.Failed, "first", done.FirstFailure)
+	}
 	if read.n > 0 {
-		p.log.Info(fmt.Sprintf("DB loaded from append only file: %.3f seconds", time.Since(began).Seconds()), "commands", commands)
+		p.log.Info(fmt.Sprintf("DB loaded from append only file: %.3f seconds", time.Since(began).Seconds()), "commands", done.Commands)
 	}
 	return err
 }

@@ -322,3 +322,22 @@ func TestRedisRefusesALogWithMoreDatabases(t *testing.T) {
 		}
 	}
 }
+
+func TestFailedCommandsOfAnAppendOnlyFileAreLogged(t *testing.T) {
+	t.Chdir(t.TempDir())
+	if err := os.WriteFile("appendonly.aof", []byte(appendOnly("SET a x", "INCR a", "MULTI", "LPOP a", "EXEC")), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	c, exit := config.RedisServer([]string{"--port", "0", "--unixsocket", "s", "--maxmemory", "64mb", "--appendonly", "yes"}, nil)
+	if exit != nil {
+		t.Fatal(exit.Stderr)
+	}
+	var log strings.Builder
+	n, err := New(t.Context(), c, slog.New(slog.NewTextHandler(&log, nil)), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := errors.Join(n.Start(), n.Stop(context.Background())); err != nil || !strings.Contains(log.String(), `failed=2 first="[\"INCR\"`) {
+		t.Errorf("got %v, and the log\n%s", err, &log)
+	}
+}

@@ -19,9 +19,15 @@ var (
 	ErrNotHeld = errors.New("redis: this server cannot store the data that a command wrote")
 )
 
+// Replayed counts the commands that Replay has run.
+type Replayed struct {
+	Commands, Failed int64
+	FirstFailure     string
+}
+
 // Replay runs recorded commands before the event loops start. It calls the function `next` until that returns an error;
 // io.EOF is the normal end. Like Redis, it continues after a failed command, unless the failure loses data.
-func (s *Server) Replay(next func() ([][]byte, error)) (commands int64, err error) {
+func (s *Server) Replay(next func() ([][]byte, error)) (done Replayed, err error) {
 	c := s.Open(0, wire.Peer{Network: "unix"}).(*session)
 	defer c.Close(wire.ByPeer)
 	c.follows, c.user, c.authenticated, c.denied = true, acl.New(s.table).Default(), true, false
@@ -29,13 +35,13 @@ func (s *Server) Replay(next func() ([][]byte, error)) (commands int64, err erro
 	for {
 		args, err := next()
 		if err == io.EOF {
-			return commands, nil
+			return done, nil
 		}
 		if err != nil {
-			return commands, err
+			return done, err
 		}
 		if row := s.table.Find(args); row == nil || row.Run == nil {
-			return commands, fmt.Errorf("%w %.100q", ErrReplay, args[0])
+			return done, fmt.Errorf("%w %.100q", ErrReplay, args[0])
 		}
 		out.Buf, out.NowMS = out.Buf[:0], time.Now().UnixMilli()
 		c.worker.beginTurn(c, &out)
@@ -43,11 +49,29 @@ func (s *Server) Replay(next func() ([][]byte, error)) (commands int64, err erro
 		c.worker.endTurn(&out)
 		if reply, _, _ := resp.ParseValue(out.Buf); reply.Kind == '-' || reply.Kind == '*' {
 			if text := command.LostWrite(reply); text != "" {
-				return commands, fmt.Errorf("%w: %.100q: %s", ErrNotHeld, args[:min(len(args), 2)], text)
+				return done, fmt.Errorf("%w: %.100q: %s", ErrNotHeld, args[:min(len(args), 2)], text)
+			}
+			if text := firstError(reply); text != nil {
+				if done.Failed++; done.Failed == 1 {
+					done.FirstFailure = fmt.Sprintf("%.100q: %s", args[:min(len(args), 2)], text)
+				}
 			}
 		}
-		commands++
+		done.Commands++
 	}
+}
+
+// firstError returns the text of an error reply, or of the first error in the reply to EXEC, or nil.
+func firstError(reply resp.Value) []byte {
+	if reply.Kind == '-' {
+		return reply.Text
+	}
+	for _, part := range reply.Values {
+		if part.Kind == '-' {
+			return part.Text
+		}
+	}
+	return nil
 }
 
 // haltIfLost refuses all further commands from a master if this reply shows that a command was not applied. The

@@ -42,12 +42,31 @@ func TestReader(t *testing.T) {
 	}
 }
 
+func TestFileThatEndsInATransaction(t *testing.T) {
+	for commands, want := range map[string]error{"multi PING": ErrEnd, "MULTI PING exec PING": io.EOF} {
+		var text []byte
+		for name := range strings.FieldsSeq(commands) {
+			text = resp.AppendRequest(text, name)
+		}
+		var err error
+		for r := NewReader(strings.NewReader(string(text))); err == nil; {
+			_, err = r.Next()
+		}
+		if err != want {
+			t.Errorf("%s: %v", commands, err)
+		}
+	}
+}
+
 func TestFiles(t *testing.T) {
+	if got, _ := Files([]byte("file incr seq 1 type i\nfile base seq 1 type b\n")); !slices.Equal(got, []string{"base", "incr"}) {
+		t.Errorf("the base must be loaded first: %q", got)
+	}
 	got, err := Files([]byte("file a.1.base.rdb seq 1 type b\nfile a.0.incr.aof seq 0 type h\n\nfile \"a b\" seq 2 type i\n"))
 	if err != nil || !slices.Equal(got, []string{"a.1.base.rdb", "a b"}) {
 		t.Error(got, err)
 	}
-	for _, text := range []string{"file", "file ../x seq 1 type b", "seq 1 type b file", "seq 1 type b x y", "file \"a seq 1 type i"} {
+	for _, text := range []string{"", "file", "file ../x seq 1 type b", "seq 1 type b file", "seq 1 type b x y", "file \"a seq 1 type i"} {
 		if got, err := Files([]byte(text)); err == nil {
 			t.Errorf("%q: %q", text, got)
 		}

@@ -2,7 +2,9 @@ package aof
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/pandabeardb/panda/wire/redis/resp"
@@ -11,6 +13,9 @@ import (
 // Files reads a Redis 7 manifest, and returns the names of the append-only files in the order in
 // which they are to be loaded.
 func Files(manifest []byte) (names []string, err error) {
+	if len(manifest) == 0 {
+		return nil, errors.New("aof: the manifest is empty")
+	}
 	for line := range bytes.Lines(manifest) {
 		line = bytes.TrimSpace(line)
 		if len(line) == 0 || line[0] == '#' {
@@ -32,6 +37,8 @@ func Files(manifest []byte) (names []string, err error) {
 		switch {
 		case name == "" || strings.Contains(name, "/") || kind == "":
 			return nil, fmt.Errorf("%w: %.100q in the manifest", ErrDamaged, line)
+		case kind == "b":
+			names = slices.Insert(names, 0, name)
 		case kind != "h": // type h marks a superseded file
 			names = append(names, name)
 		}

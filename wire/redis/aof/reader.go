@@ -1,6 +1,7 @@
 package aof
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -11,8 +12,8 @@ import (
 var (
 	// ErrDamaged reports that the file contains something other than commands.
 	ErrDamaged = errors.New("aof: the file contains something other than commands")
-	// ErrEnd reports that the file ends within a command.
-	ErrEnd = errors.New("aof: the file ends within a command")
+	// ErrEnd reports that the file ends within a command or a transaction.
+	ErrEnd = errors.New("aof: the file ends within a command or transaction")
 )
 
 // A Reader reads the commands of a file in order.
@@ -22,6 +23,8 @@ type Reader struct {
 	at      int
 	request resp.Request
 	within  bool // request holds the first part of a long command
+
+	inTransaction bool
 }
 
 const readerBytes = 256 << 10
@@ -46,6 +49,7 @@ func (r *Reader) Next() (args [][]byte, err error) {
 		if whole {
 			r.within = false
 			if args = r.request.Args; len(args) > 0 {
+				r.inTransaction = bytes.EqualFold(args[0], []byte("MULTI")) || r.inTransaction && !bytes.EqualFold(args[0], []byte("EXEC"))
 				return args, nil
 			}
 			continue
@@ -83,7 +87,7 @@ func (r *Reader) fill() error {
 	switch {
 	case n > 0:
 		return nil
-	case err == io.EOF && (rest > 0 || r.within):
+	case err == io.EOF && (rest > 0 || r.within || r.inTransaction):
 		return ErrEnd
 	}
 	return err
