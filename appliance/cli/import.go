@@ -140,6 +140,8 @@ func (o *importOptions) check() error {
 		return o.checkRedis()
 	case strings.Contains(o.from+o.to, "://"):
 		return errors.New("a URL begins with redis://, rediss:// or mysql://, and --from and --to must be of the same kind")
+	case o.redis.pause != 0:
+		return errors.New("--pause is for Redis and MySQL: an import from memcached cannot block writes, and does not copy later changes")
 	}
 	if o.connections < 1 || o.connections > connectionsMax {
 		return fmt.Errorf("--connections must be from 1 to %d", connectionsMax)

@@ -57,6 +57,8 @@ func answer(c net.Conn, replies map[string]string) {
 			reply = "VERSION 1.6.45\r\n"
 		case words[0] == "stats" && reply == "":
 			reply = "END\r\n"
+		case words[0] == "config":
+			reply = "ERROR\r\n"
 		case words[0] == "mn":
 			reply = "MN\r\n"
 		}
@@ -130,6 +132,8 @@ func TestImportFails(t *testing.T) {
 	check(64, "--connections must be from 1 to 64", "--from", "a", "--connections", "0")
 	check(64, "--connections must be from 1 to 64", "--from", "a", "--connections", "65")
 	check(64, "--rate must be 0 or more", "--from", "a", "--rate", "-1")
+	check(64, "--pause is for Redis and MySQL", "--from", nowhere, "--pause", "30s")
+	check(64, "--pause cannot be negative", "--from", "redis+unix://"+nowhere, "--to", "redis+unix://"+nowhere+"2", "--pause", "-30s")
 	check(64, "--to: an address is required", "--from", "a", "--to", "")
 	check(64, "panda: import takes only flags, and \"b\" is not a flag", "--from", "a", "b")
 	check(64, "panda: import takes only flags, and a URL is not a flag", "redis://:secret@a")

@@ -49,6 +49,9 @@ func (o *importOptions) checkRedis() error {
 	if o.rate < 0 {
 		return errors.New("--rate must be 0 or more keys per second")
 	}
+	if r.pause < 0 {
+		return errors.New("--pause cannot be negative")
+	}
 	for i, side := range []struct {
 		flag, text string
 		to         *migration.Endpoint

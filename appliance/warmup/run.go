@@ -59,6 +59,7 @@ func Run(ctx context.Context, c Config, p *Progress) error {
 	if err != nil {
 		return reason(ctx, err)
 	}
+	r.noteNodes(ctx)
 	r.start(ctx, r.listKeys)
 	for _, w := range workers {
 		r.start(ctx, w.ask)

@@ -53,7 +53,7 @@ func (s *script) serve(c net.Conn) {
 func (s *script) answer(line string, words []string) string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if words[0] != "mn" && words[0] != "stats" && words[0] != "version" {
+	if words[0] != "mn" && words[0] != "stats" && words[0] != "version" && words[0] != "config" {
 		s.heard = append(s.heard, line)
 	}
 	for _, name := range []string{strings.Join(words[:min(2, len(words))], " "), words[0]} {
@@ -71,6 +71,8 @@ func (s *script) answer(line string, words []string) string {
 		return "VERSION 1.6.45\r\n"
 	case "stats":
 		return "END\r\n"
+	case "config":
+		return "ERROR\r\n"
 	}
 	return ""
 }
@@ -351,5 +353,18 @@ func TestTargetThatRestartsAtTheEnd(t *testing.T) {
 	target := &script{answers: map[string][]string{"stats": {"STAT uptime 90\r\nEND\r\n", "CUT", "STAT uptime 1\r\nEND\r\n"}}}
 	if _, _, err := imports(t, items(3), target, Config{}); err == nil || !strings.Contains(err.Error(), "has restarted") {
 		t.Error(err)
+	}
+}
+
+func TestSourceThatIsAClusterNode(t *testing.T) {
+	for nodes, want := range map[string]string{"a||1": "", "a||1 ::1|::1|2": "a:1, [::1]:2"} {
+		source := &script{answers: map[string][]string{
+			metadump: {"END\r\n"},
+			"config": {fmt.Sprintf("CONFIG cluster 0 %d\r\n7\n%s\n\r\nEND\r\n", len(nodes)+3, nodes)},
+		}}
+		_, notes, err := imports(t, source, &script{}, Config{})
+		if _, got, _ := strings.Cut(strings.Join(notes, ""), "each of its nodes: "); err != nil || got != want {
+			t.Errorf("%s: got %v, and the notes %q", nodes, err, notes)
+		}
 	}
 }
