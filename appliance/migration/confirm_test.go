@@ -6,6 +6,10 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/pandabeardb/panda/internal/ports"
+	"github.com/pandabeardb/panda/internal/testenv"
+	"github.com/pandabeardb/panda/wire/redis/redistest"
 )
 
 func TestWriterOnASourceWithoutInfo(t *testing.T) {
@@ -75,5 +79,27 @@ func TestSecondImportThatIsNotListed(t *testing.T) {
 	})
 	if err := errors.Join(err, Run(t.Context(), second, new(Progress))); err != nil {
 		t.Error(err)
+	}
+}
+
+func TestWarningsOfWhatIsNotCopied(t *testing.T) {
+	r := newRig(t, "--replica-read-only", "no")
+	var notes string
+	c := r.config(t)
+	c.Once, c.Note = true, func(text string) { notes += text + "\n" }
+	port := ports.Free(t)
+	redistest.Start(t, "--port", port, "--bind", "127.0.0.1", "--repl-diskless-sync-delay", "0")
+	run(r.sourceClient, "REPLICAOF 127.0.0.1 "+port)
+	testenv.Await(t, "the replica", func() bool { return strings.Contains(string(r.sourceClient.Call("INFO")), "master_link_status:up") })
+	if err := Run(t.Context(), c, new(Progress)); err != nil || !strings.Contains(notes, "writable replica") {
+		t.Errorf("got %v, and the notes %q", err, notes)
+	}
+	const moduleData = "\xf7\x81\x7e\xdf\xe2\x9d\xd7\xb1\xd0\x02\x02\x02\x05\x03idx\x00"
+	c.File = filepath.Join(t.TempDir(), "dump.rdb")
+	if err := os.WriteFile(c.File, []byte("REDIS0009"+moduleData+"\xff\x00\x00\x00\x00\x00\x00\x00\x00"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if err := Run(t.Context(), c, new(Progress)); err != nil || !strings.Contains(notes, "is not copied: ft_index0\n") {
+		t.Errorf("got %v, and the notes %q", err, notes)
 	}
 }

@@ -33,7 +33,7 @@ type Endpoint struct {
 // ParseEndpoint reads a URL.
 func ParseEndpoint(text string) (e Endpoint, err error) {
 	u, err := url.Parse(text)
-	if err != nil {
+	if err != nil || strings.Trim(u.Query().Get("db"), "0") != "" { // each database keeps its number
 		return e, ErrAddress
 	}
 	e.User = u.User.Username()

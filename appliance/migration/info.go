@@ -33,6 +33,12 @@ func (l *link) info(section string) (infoFields, error) {
 	return parseInfo(text), nil
 }
 
+// isClusterNode reports whether the server says that it speaks the protocol of Redis Cluster.
+func (l *link) isClusterNode() bool {
+	info, _ := l.info("cluster")
+	return info["cluster_enabled"] == "1"
+}
+
 func parseInfo(text string) infoFields {
 	fields := infoFields{}
 	for line := range strings.SplitSeq(text, "\r\n") {

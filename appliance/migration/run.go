@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -291,6 +292,9 @@ func (m *migration) load(ctx context.Context, dump io.Reader) error {
 	if r.Err() != nil {
 		return r.Err()
 	}
+	if len(r.Modules) > 0 {
+		m.config.Note("WARNING: the data that modules keep outside of keys, such as search indexes, is not copied: " + strings.Join(slices.Compact(slices.Sorted(slices.Values(r.Modules))), ", "))
+	}
 	if db, err := strconv.Atoi(r.Fields["repl-stream-db"]); err == nil {
 		m.impliedDB = db
 	}
@@ -351,6 +355,9 @@ func (m *migration) checkDatabase(db int) error {
 	defer l.Close()
 	if _, err := l.ask("SELECT", strconv.Itoa(db)); err != nil {
 		return fmt.Errorf("%w: the source uses database %d: %w", ErrNotHeld, db, err)
+	}
+	if l.isClusterNode() { // Valkey's cluster can have more databases, but clusterTarget cannot select them
+		return fmt.Errorf("%w: the source uses database %d, and an import into a cluster fills only database 0", ErrNotHeld, db)
 	}
 	m.checked[db] = true
 	return nil

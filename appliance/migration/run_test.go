@@ -329,7 +329,7 @@ func TestEndpoint(t *testing.T) {
 			t.Errorf("%s: %+v, %v", text, got, err)
 		}
 	}
-	for _, text := range []string{"", "db1:6379", "http://db1", "redis://", "redis://db1/3", "redis://db1:x"} {
+	for _, text := range []string{"", "db1:6379", "http://db1", "redis://", "redis://db1/3", "redis://db1?db=3", "redis+unix:///s?db=10", "redis://db1:x"} {
 		if got, err := ParseEndpoint(text); err == nil {
 			t.Errorf("%q: %+v", text, got)
 		}

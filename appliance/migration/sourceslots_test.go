@@ -79,6 +79,20 @@ func TestTargetThatGainsAMaster(t *testing.T) {
 }
 
 // A cluster node sends RESTORE-ASKING even if it migrates a key to a single server.
+func TestClusterTargetWithSeveralDatabases(t *testing.T) {
+	testenv.LongOnly(t)
+	r, port := newRig(t), ports.Free(t)
+	node := redistest.StartLater(t, redistest.Valkey, "--cluster-enabled", "yes", "--cluster-databases", "16", "--bind", "127.0.0.1", "--port", port, "--cluster-port", ports.Free(t)).Dial()
+	run(node, "CLUSTER ADDSLOTSRANGE 0 16383")
+	testenv.Await(t, "the cluster", func() bool { return strings.Contains(string(node.Call("CLUSTER", "INFO")), "cluster_state:ok") })
+	run(r.sourceClient, "SELECT 1", "SET k v")
+	c := r.config(t)
+	c.Once, c.Target = true, Endpoint{Network: "tcp", Address: "127.0.0.1:" + port}
+	if err := Run(t.Context(), c, new(Progress)); !errors.Is(err, ErrNotHeld) || string(node.Call("DBSIZE")) != ":0\r\n" {
+		t.Errorf("got %v, and database 0 has %q keys", err, node.Call("DBSIZE"))
+	}
+}
+
 func TestKeyThatMigratesToASingleServer(t *testing.T) {
 	laterMS, _, _ := expiryTimes()
 	r := newRig(t)

@@ -64,6 +64,9 @@ func (m *migration) prepareImport(ctx context.Context) error {
 		}
 		c.Note("the source is one node of a Redis Cluster: import each of the other masters too, with --overwrite. Move no slots until the last import has ended")
 	}
+	if info["slave_read_only"] == "0" {
+		c.Note("WARNING: the source is a writable replica, which passes on only its master's changes. What clients write to the replica itself from now on is not copied")
+	}
 	if !c.Overwrite {
 		return nil
 	}

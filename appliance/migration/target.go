@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"fmt"
 	"io"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -106,7 +105,7 @@ func openTarget(e *Endpoint, overwrite bool) (sink, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrTarget, err)
 	}
-	if info, err := l.ask("INFO", "cluster"); err == nil && strings.Contains(info, "cluster_enabled:1") {
+	if l.isClusterNode() {
 		return openClusterTarget(e, l, overwrite)
 	}
 	if err := checkEmpty(l, overwrite); err != nil {
