@@ -52,10 +52,10 @@ func (im *importer) checkChain() error {
 		im.config.Note("the source's account may not run SHOW SLAVE STATUS, so the import assumes that the source is not a slave")
 	}
 	for _, c := range channels {
-		switch id := c["master_server_id"]; {
-		case im.source.variables["log_slave_updates"] != "ON":
+		switch {
+		case !im.source.logsReplicated():
 			return errors.New("the source is a slave without log-slave-updates, so its binary log lacks its master's changes")
-		case id != "0" && id == im.target.variables["server_id"]:
+		case im.target.ignores(c):
 			return errors.New("the target has the server_id of the source's master, and would ignore that server's changes; give the target another server-id")
 		case !c.isRunning() && !c.isRetired():
 			im.config.Note("WARNING: the source is a slave of " + c.master() + ", and is stopped or disconnected; the switch-over will be refused until it has caught up. " + resetAdvice)
@@ -64,11 +64,45 @@ func (im *importer) checkChain() error {
 	return err
 }
 
+// logsReplicated reports whether the server logs the changes that it gets from other servers.
+func (s *server) logsReplicated() bool { return s.variables["log_slave_updates"] == "ON" }
+
+// ignores reports whether the server would take the changes of another slave's master for its own.
+func (s *server) ignores(channel slaveStatus) bool {
+	id := channel["master_server_id"]
+	return id != "0" && id == s.variables["server_id"]
+}
+
+// isGroupMember reports whether the server is a node of Galera or of Group Replication. SHOW SLAVE STATUS shows neither.
+func (s *server) isGroupMember() bool {
+	v := s.variables
+	return v["wsrep_provider"] != "" && v["wsrep_provider"] != "none" && v["wsrep_on"] != "OFF" || v["group_replication_group_name"] != ""
+}
+
+// brokenChain returns the reason why other servers' changes may reach the source but not the target, or "". A failover
+// can make the source a slave after checkChain has accepted it.
+func (im *importer) brokenChain(source *server) (string, error) {
+	if source.isGroupMember() && !source.logsReplicated() {
+		return "a cluster node without log-slave-updates as the source", nil
+	}
+	channels, _, err := source.channels()
+	switch {
+	case len(channels) > 0 && !source.logsReplicated():
+		return "a slave without log-slave-updates as the source", nil
+	case slices.ContainsFunc(channels, im.target.ignores):
+		return "a source whose master has the target's server_id", nil
+	}
+	return "", err
+}
+
 // checkMasters warns of the source's masters whose writes the switch-over could miss. It refuses Config.Pause if the
 // application evidently writes to one of them.
 func (im *importer) checkMasters(source *server) error {
 	if im.config.Once {
 		return nil
+	}
+	if im.config.Pause > 0 && source.isGroupMember() {
+		im.config.Note("WARNING: the source is a node of a cluster, and --pause blocks only its own writers; make sure that no client writes to the other nodes")
 	}
 	channels, _, err := source.channels()
 	for _, c := range channels {

@@ -88,6 +88,41 @@ func TestSourceThatIsASlave(t *testing.T) {
 	}
 }
 
+func TestSourceThatBecomesASlave(t *testing.T) {
+	testenv.LongOnly(t)
+	p := rowPair(t)
+	master := mysqld.Start(t, mysqld.NewDir(t), append(masterOptions(t), "--server-id=5", "--binlog-format=ROW")...)
+	for _, s := range []*mysqld.Server{p.source, master} {
+		s.Must("CREATE DATABASE shop; CREATE TABLE shop.t (n INT)")
+	}
+	demote := func() {
+		at := master.Query("SHOW MASTER STATUS")[0]
+		p.source.Must("CHANGE MASTER TO MASTER_HOST = '127.0.0.1', MASTER_PORT = %s, MASTER_USER = 'root', MASTER_LOG_FILE = '%s', MASTER_LOG_POS = %s; START SLAVE",
+			master.Query("SELECT @@port")[0][0], at[0], at[1])
+		master.Must("INSERT shop.t VALUES (1)")
+		at = master.Query("SHOW MASTER STATUS")[0]
+		p.source.Must("DO MASTER_POS_WAIT('%s', %s, 60)", at[0], at[1])
+	}
+	switchOver := p.start(p.config, Following)
+	demote()
+	p.wantNoSwitch(switchOver, "without log-slave-updates", "table shop.t: 1 rows on the source, 0 on the target")
+
+	t.Log("a run that is refused records the doubt for the next one")
+	p.source.Must("STOP SLAVE; RESET SLAVE")
+	p.target.Must("UPDATE panda_import.state SET value = '' WHERE name = 'doubt'")
+	demote()
+	p.refuse("without log-slave-updates")
+	p.source.Must("STOP SLAVE; RESET SLAVE")
+	p.wantNoSwitch(p.start(p.config, Following), "table shop.t: 2 rows on the source, 0 on the target")
+}
+
+func TestGaleraNodeWithoutLogSlaveUpdates(t *testing.T) {
+	source := &server{variables: map[string]string{"wsrep_on": "ON", "wsrep_provider": "libgalera_smm.so", "log_slave_updates": "OFF"}}
+	if doubt, err := new(importer).brokenChain(source); doubt == "" || err != nil {
+		t.Errorf("got %q, %v", doubt, err)
+	}
+}
+
 func TestCopyOutlivesTheControlConnection(t *testing.T) {
 	testenv.LongOnly(t)
 	p := rowPair(t)

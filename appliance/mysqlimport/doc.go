@@ -37,10 +37,10 @@
 // The import refuses to follow if the source's binlog-do-db or binlog-ignore-db, or the target's replicate-* options,
 // exclude a copied table; if the target has replicate-do-db, replicate-ignore-db or replicate-rewrite-db;
 // if the target has unprotected tables of its own in a database that was left out; if the
-// source's master has the target's server-id; or if the source logs statements and the time zone, group_concat_max_len,
-// div_precision_increment or default_week_format differs. It checks the filters only at its start, and cannot see
-// masters further up a chain. A cluster stores MyISAM tables in InnoDB, where a rollback would undo what the source
-// keeps, so it then needs row logging.
+// source's master has the target's server-id; if a database is spread on the source; or if the source logs statements
+// and the time zone, group_concat_max_len, div_precision_increment or default_week_format differs. It checks the filters
+// only at its start, and cannot see masters further up a chain. A cluster stores MyISAM tables in InnoDB, where a
+// rollback would undo what the source keeps, so it then needs row logging.
 //
 // With Config.Pause, the comparison before the switch-over may take a minute, or as long as the pause. A target with
 // GTIDs commits each transaction separately; one that cannot keep up should import with gtid_mode=OFF. In cp932 and

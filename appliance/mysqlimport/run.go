@@ -130,7 +130,7 @@ func (im *importer) prepare(ctx context.Context) (*state, error) {
 	if err := im.checkServers(); err != nil {
 		return nil, err
 	}
-	if err := im.checkMasters(im.source); err != nil {
+	if err := cmp.Or(im.checkMasters(im.source), im.checkSourceLog(ctx)); err != nil {
 		return nil, err
 	}
 	if err := im.lockTarget(ctx, firstLockWaitSeconds); err != nil {
@@ -169,8 +169,10 @@ func (im *importer) resume(s *state) error {
 			return fmt.Errorf("the copy on the target lacks %s; pass --skip %s to continue with that copy, or --overwrite to copy again", name, strings.Join(s.skipped, ","))
 		}
 	}
-	if err := im.checkChain(); err != nil {
-		return err
+	if refusal := im.checkChain(); refusal != nil { // the target may have missed changes, even after the cause is removed
+		doubt, err := im.findDoubt(s, im.source)
+		s.doubt = cmp.Or(s.doubt, doubt)
+		return errors.Join(refusal, err, im.writeState(s))
 	}
 	s.skipped = im.config.Skip
 	im.config.Note("the target has the copy that an earlier run made; continuing with that copy")
@@ -329,6 +331,9 @@ func (im *importer) checkContent(ctx context.Context, earlier *state) (*schema, 
 		return nil, err
 	}
 	if err := im.checkOccupied(sc, earlier); err != nil {
+		return nil, err
+	}
+	if err := cmp.Or(im.noteSystemObjects(), im.noteDefiners(sc.programs, accounts)); err != nil {
 		return nil, err
 	}
 	if accounts, _, _, err = im.chooseAccounts(accounts); err != nil {

@@ -48,6 +48,9 @@ func (im *importer) findDoubt(s *state, source *server) (string, error) {
 	case id != s.sourceID && (s.gtids == "" || !im.target.hasGTIDs()): // a position means nothing in another server's log
 		return "a source whose server_id has changed from " + s.sourceID + " to " + id, nil
 	}
+	if doubt, err := im.brokenChain(source); doubt != "" || err != nil {
+		return doubt, err
+	}
 	master, err := source.record(source.inOwnTerms("SHOW MASTER STATUS"))
 	if master["binlog_do_db"]+master["binlog_ignore_db"] != "" { // they filter DDL by the session's default database
 		return "the source's binlog-do-db or binlog-ignore-db", nil

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 )
 
@@ -26,7 +25,7 @@ func (im *importer) switchOver(ctx context.Context, s *state) error {
 	defer source.close()
 	source.forTarget8 = im.target.is8
 	im.result.DisabledEvents, err = im.disabledEvents(source)
-	if err := cmp.Or(err, im.checkMasters(source)); err != nil {
+	if err := cmp.Or(err, im.checkMasters(source), im.checkSourceLog(ctx)); err != nil {
 		return fmt.Errorf("%s: %w", noSwitchOver, err)
 	}
 	at, err := im.catchUp(ctx, source)
@@ -169,24 +168,6 @@ func (im *importer) endReplication(at Position, source *server) (err error) {
 	im.result.TargetPosition, im.result.SourceIs8 = own, im.source.is8
 	im.result.TargetGTIDs, err = im.ownGTIDs(source, status["executed_gtid_set"])
 	return err
-}
-
-// checkOneLog fails if a database of the target is spread, and so is missing from the home shard's binary log. Each shard
-// has its own named locks, so the import's lock is not visible from such a database.
-func (im *importer) checkOneLog() error {
-	names, err := im.target.column("SHOW DATABASES")
-	if err != nil {
-		return err
-	}
-	for _, name := range slices.DeleteFunc(names, im.target.isSystemDatabase) {
-		if err := im.target.exec("USE " + quoteName(name)); err != nil {
-			return err
-		}
-		if free, err := im.target.value("IS_FREE_LOCK(" + lockName + ")"); err != nil || free == "1" {
-			return cmp.Or(err, fmt.Errorf("%s is a spread database, and a slave gets the changes of one shard only", name))
-		}
-	}
-	return nil
 }
 
 // pauseScheduler keeps the imported events from writing before the position from which the source may follow the target.

@@ -1,6 +1,7 @@
 package mysqlcluster
 
 import (
+	"bufio"
 	"bytes"
 	"fmt"
 	"os"
@@ -287,6 +288,24 @@ func TestImportFillsSpreadDatabases(t *testing.T) {
 	checkEqualsMaster(t, c, master)
 	expect(t, n, "SELECT status, COUNT(*) FROM information_schema.events GROUP BY 1", fmt.Sprint("ENABLED ", masterTenants+1))
 	runPanda(t, n, append(arguments, "--verify")...)
+}
+
+func TestImportDoesNotFollowSpreadDatabases(t *testing.T) {
+	c := Start(t, Options{})
+	target, n := startMasterIn(t, c, mysqld.NewDir(t)), c.Nodes[0]
+	serverText(t, target, "GRANT ALL ON *.* TO root@'%' WITH GRANT OPTION")
+	n.Order("spread", "tenant%", "--shards", "1")
+	eachTenant(t, c.Nodes, 1, 1, "CREATE DATABASE IF NOT EXISTS tenant_%d")
+	cmd := c.Command(n.Number, n.Binary, "import", "--from", "mysql://root@"+n.Address(Port), "--to", fmt.Sprintf("mysql://root@%s:%d", c.IP(masterHost), Port))
+	output, _ := cmd.StderrPipe()
+	if err := cmd.Start(); err != nil {
+		t.Fatal(err)
+	}
+	defer cmd.Wait()
+	defer cmd.Process.Kill()
+	if first, _ := bufio.NewReader(output).ReadString('\n'); !strings.Contains(first, "tenant_0 is a spread database on the source") {
+		t.Errorf("the import printed %q", first)
+	}
 }
 
 // The import converts MyISAM tables to InnoDB. The cluster could then roll back a logged statement, although the source
