@@ -26,19 +26,11 @@ func (s *Service) receive(ctx context.Context, q *request, in *frameReader, out 
 	}
 	evictions := k.Store.Stats().Evictions
 	r := &receiver{service: s, space: object.NewSpace(k.Store, k.Store.Handle(0), k.Objects), done: make(chan error, 1), written: map[uint16]generation{}}
-	for {
-		kind, payload, err := in.next()
-		if err != nil {
-			return err
-		}
-		if kind != frameItems {
-			break
-		}
-		if err := r.store(ctx, payload); err != nil {
-			return err
-		}
+	err := r.storeFrames(ctx, in)
+	if k.ServeBlocked != nil { // only now, or the restore could overwrite the destination of a BLMOVE
+		k.OnLoop(k.ServeBlocked)
 	}
-	if err := r.checkKept(); err != nil {
+	if err != nil {
 		return err
 	}
 	done := report{Done: true}
@@ -55,7 +47,6 @@ func (s *Service) receive(ctx context.Context, q *request, in *frameReader, out 
 	if err := k.Commit(ctx); err != nil {
 		return err
 	}
-	var err error
 	awaitHandover(ctx, func() bool {
 		err = s.checkOwned(q.Slots, true)
 		return err == errNoLease // an election of the voters interrupts the lease
@@ -104,6 +95,22 @@ func (r *receiver) checkKept() error {
 		}
 	}
 	return nil
+}
+
+// storeFrames stores all items that the client sends.
+func (r *receiver) storeFrames(ctx context.Context, in *frameReader) error {
+	for {
+		kind, payload, err := in.next()
+		if err != nil {
+			return err
+		}
+		if kind != frameItems {
+			return r.checkKept()
+		}
+		if err := r.store(ctx, payload); err != nil {
+			return err
+		}
+	}
 }
 
 // store stores a frame's items. It waits out a short lapse of the lease.
@@ -170,9 +177,6 @@ func (r *receiver) storeItem(item *record.Record, encoded []byte) (err error) {
 	}
 	if err != nil {
 		return fmt.Errorf("key %.100q: %w", item.Key, err)
-	}
-	if item.Type == record.TypePacked && k.ServeBlocked != nil {
-		k.ServeBlocked(db, item.Key)
 	}
 	r.pending = r.pending[len(encoded):]
 	return nil

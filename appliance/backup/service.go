@@ -87,8 +87,8 @@ type Keyspace struct {
 	Loads func() (begun uint64, isPartial bool)
 	// IsReadOnly reports whether the node is a Redis replica that accepts only its master's changes.
 	IsReadOnly func() bool
-	// ServeBlocked serves, on the loop of OnLoop, the clients that wait for a key of an internal database.
-	ServeBlocked func(db uint16, name []byte)
+	// ServeBlocked serves, on the loop of OnLoop, the clients that wait for keys that now have data.
+	ServeBlocked func()
 }
 
 // A Cluster is a node's view of its cluster.

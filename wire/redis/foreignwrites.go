@@ -58,21 +58,22 @@ func (x *foreignWrites) Written(loop int, slot, db uint16, name []byte) {
 // Flushed implements slab.Observer.
 func (x *foreignWrites) Flushed() { x.server.invalidateAll(nil) }
 
-// ServeBlocked serves the clients that are blocked on a key that a restore has stored. `stored` is the internal database
-// number. It must run on loop 0, between turns, with no key locked.
-func (srv *Server) ServeBlocked(stored uint16, name []byte) {
-	db, w := srv.clientDB(stored), srv.workers[0]
-	if len(srv.waiters.Of(db, name)) == 0 {
-		return
-	}
-	w.current = &session{worker: w, peer: wire.Peer{FD: -1}, db: db} // takes the place of the client that wrote
+// ServeBlocked serves the clients that are blocked on keys that a restore has stored. It must run on loop 0, between
+// turns, with no key locked.
+func (srv *Server) ServeBlocked() {
+	w := srv.workers[0]
+	w.current = &session{worker: w, peer: wire.Peer{FD: -1}} // takes the place of the client that wrote
 	defer func() { w.current = nil }()
 	w.call.NowMS = w.SeenUnixMS()
 	w.call.StepMS = w.call.NowMS - w.SeenMS
-	w.space.Select(db)
-	w.names = append(w.names[:0], name)
-	w.lockNames()
-	w.serveKey(db, name, true)
-	w.unlock(nil)
-	w.sendInvalidations()
+	for _, k := range srv.waiters.All() {
+		name := []byte(k.Name)
+		w.current.db = k.DB
+		w.space.Select(k.DB)
+		w.names = append(w.names[:0], name)
+		w.lockNames()
+		w.serveKey(k.DB, name, true)
+		w.unlock(nil)
+		w.sendInvalidations()
+	}
 }
