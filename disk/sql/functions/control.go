@@ -58,11 +58,12 @@ func (c *Call) setMergedLength(types ...*values.Type) {
 
 // fitFixedDecimals lengthens a floating-point result with fixed decimals, so that it holds the integer part of every input.
 func (c *Call) fitFixedDecimals(types []*values.Type) {
+	const declarableMax = 255 // the M of DOUBLE(M,D)
 	if c.typ.Class() != values.ClassDouble || c.typ.Decimals >= values.NotFixedDecimals {
 		return
 	}
 	for _, t := range types {
-		c.typ.Length = max(c.typ.Length, t.Length+uint32(c.typ.Decimals-t.Decimals))
+		c.typ.Length = max(c.typ.Length, min(t.Length+uint32(c.typ.Decimals-t.Decimals), declarableMax))
 	}
 }
 
