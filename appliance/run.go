@@ -347,16 +347,43 @@ func signalName(s os.Signal) string {
 	return s.String()
 }
 
+// stopAroundScript ends a shutdown that a script blocks. The keyspace is left as after a crash.
+func (p *process) stopAroundScript() int {
+	p.log.Warn("[redis] stopping in the middle of a script: its changes are lost, and so are all others that were not yet persisted")
+	closed := make(chan error, 1)
+	go func() { closed <- p.node.closeMySQL() }()
+	var err error
+	select {
+	case err = <-closed:
+	case <-time.After(time.Minute): // a query of the keyspace may wait for the script
+		err = context.DeadlineExceeded
+	}
+	if err != nil {
+		p.log.Warn("the node did not stop cleanly", "error", err)
+	}
+	return config.ExitOK
+}
+
 // stop shuts the node down; a second signal stops it at once.
 func (p *process) stop() int {
 	n := p.node
 	ctx, cancel := context.WithTimeout(context.Background(), stopTimeout)
 	defer cancel()
-	items, transport := n.store.Stats().Items, n.net.Transport()
-	done := make(chan error, 1)
-	go func() { done <- n.Stop(ctx) }()
+	var abandoned <-chan struct{}
+	if server := n.redis.server; server != nil {
+		server.EndScripts() // counting the items waits for their locks
+		abandoned = server.Abandoned()
+	}
+	var items int64
+	transport, done := n.net.Transport(), make(chan error, 1)
+	go func() {
+		items = n.store.Stats().Items
+		done <- n.Stop(ctx)
+	}()
 	for {
 		select {
+		case <-abandoned:
+			return p.stopAroundScript()
 		case err := <-done:
 			switch {
 			case err != nil && n.config.AsMemcached: // memcached does not report this

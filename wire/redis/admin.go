@@ -51,6 +51,10 @@ func shutdown(c *command.Call) {
 		}
 	}
 	s := of(c)
+	if busy := s.worker.server.busy.Load(); busy != nil && !busy.setUnless(runKilled, runWrote) && end != unsaved {
+		c.Error(busy.busyText()) // the dump would have half of the script's changes
+		return
+	}
 	x := &s.worker.server.saving
 	x.atEnd.Store(end)
 	x.force.Store(force)

@@ -72,13 +72,6 @@ func (s *session) answerBusy(c *command.Call, args [][]byte) {
 		s.writeRefusal(c, s.refused(row, text))
 		return
 	}
-	if row.Name == "shutdown" && srv.mayControlNode() == nil {
-		for _, w := range srv.workers {
-			if r := w.running.Load(); r != nil {
-				r.state.Or(runKilled)
-			}
-		}
-	}
 	c.Begin(row, args)
 	row.Run(c)
 }

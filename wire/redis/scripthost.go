@@ -202,6 +202,7 @@ func (r *scriptRun) Poll() error {
 		}
 		if overdue {
 			srv.busy.CompareAndSwap(nil, r)
+			r.abandonIfAsked()
 		}
 		r.w.serveOthers()
 	}
@@ -211,8 +212,26 @@ func (r *scriptRun) Poll() error {
 	return nil
 }
 
+// abandonIfAsked never returns after SHUTDOWN NOSAVE if the script has changed data. The script keeps its locks and its
+// group open, so that no log, replica or client gets half of its changes.
+func (r *scriptRun) abandonIfAsked() {
+	srv := r.w.server
+	if !srv.ending.Load() || srv.saving.atEnd.Load() != unsaved || !r.is(runWrote) {
+		return
+	}
+	select {
+	case srv.abandoned <- struct{}{}:
+	default: // another script was first
+	}
+	select {}
+}
+
+// Abandoned receives a value if a shutdown has left a script unfinished. Its loop never ends then, and the process must
+// exit without closing the keyspace.
+func (srv *Server) Abandoned() <-chan struct{} { return srv.abandoned }
+
 // scriptGrace is how long a script may keep running while the server stops. If a script has changed data, it runs to
-// completion, because its changes cannot be undone.
+// completion, because its changes cannot be undone; but see abandonIfAsked.
 const scriptGrace = time.Second
 
 // EndScripts makes running scripts end soon, because the server is stopping.

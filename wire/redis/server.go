@@ -117,6 +117,7 @@ type Server struct {
 	versions      libraryVersions
 	userVersions  userVersions
 	ending        atomic.Bool               // the server is stopping, so scripts must end soon
+	abandoned     chan struct{}             // see Abandoned
 	running       atomic.Pointer[scriptRun] // the script that runs, unless it is confined
 	busy          atomic.Pointer[scriptRun] // a script that has run for too long
 	debug         debugState
@@ -143,7 +144,7 @@ func New(env Env) (*Server, error) {
 	s := &Server{
 		env: env, conf: env.Settings, table: guardNodeCommands(newTable()), databases: int(min(env.Settings.Int("databases"), object.DatabasesMax)), runID: newRunID(),
 		waiters: newKeyWaiters[*waiter](), absences: newKeyWaiters[*watchMark](), presences: newKeyWaiters[*watchMark](),
-		hub: newPubSubHub[*session](), tracking: newTrackingTable[int64](),
+		hub: newPubSubHub[*session](), tracking: newTrackingTable[int64](), abandoned: make(chan struct{}, 1),
 	}
 	s.foreignWrites.server = s
 	s.replica = replication.NewState(env.Follower, func(setting string) {

@@ -1,0 +1,62 @@
+package appliance
+
+import (
+	"io"
+	"net"
+	"os/exec"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/pandabeardb/panda/internal/ports"
+	"github.com/pandabeardb/panda/internal/testenv"
+)
+
+// A shutdown ends an endless script, and never stores half of its changes.
+func TestShutdownDuringEndlessScript(t *testing.T) {
+	for _, test := range []struct{ name, script, shutdown string }{
+		{"NOSAVE after a write", "redis.call('set','half',1)", "SHUTDOWN NOSAVE"},
+		{"SHUTDOWN after a read", "redis.call('get','half')", "SHUTDOWN"},
+		{"a signal after a read", "redis.call('get','half')", ""},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			t.Parallel()
+			dir, address := t.TempDir(), ports.Address(t)
+			_, port, _ := net.SplitHostPort(address)
+			start := func() *running {
+				r := launchProgram(t, exec.Command(program(t, "panda"), "redis-server", "--bind", "127.0.0.1", "--port", port, "--dir", dir,
+					"--save", "", "--appendonly", "yes", "--appendfsync", "always", "--busy-reply-threshold", "100"))
+				r.said(t, "Ready to accept")
+				return r
+			}
+			server := start()
+			exchangeLines(t, address, "SET whole 1; QUIT")
+			conn, err := net.Dial("tcp", address)
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer conn.Close()
+			io.WriteString(conn, `EVAL "`+test.script+` while true do end" 0`+"\r\n")
+			testenv.Await(t, "BUSY", func() bool { return strings.HasPrefix(exchangeLines(t, address, "PING; QUIT"), "-BUSY") })
+			if test.shutdown == "SHUTDOWN NOSAVE" {
+				for range 4 { // connections go to different loops
+					if got := exchangeLines(t, address, "SHUTDOWN; SHUTDOWN ABORT; PING; QUIT"); strings.Count(got, "-BUSY") != 2 {
+						t.Fatalf("without NOSAVE: %s", got)
+					}
+				}
+			}
+			if test.shutdown == "" {
+				server.Process.Signal(syscall.SIGTERM)
+			} else {
+				exchangeLines(t, address, test.shutdown)
+			}
+			if code := server.exit(t); code != 0 {
+				t.Errorf("exit code %d", code)
+			}
+			start()
+			if got := exchangeLines(t, address, "EXISTS whole; EXISTS half; QUIT"); got != ":1 :0 +OK" {
+				t.Errorf("after the restart: %s", got)
+			}
+		})
+	}
+}
