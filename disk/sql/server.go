@@ -207,7 +207,7 @@ func (s *Server) Connect(c *Client, hangUp func()) (*Session, error) {
 	session.evalSession.CurrentRole = func() string { return session.securityContext().CurrentRole() }
 	session.syncEvalSession()
 	session.locks.counters, session.locks.owner.AbortsOnDeadlock = session.counters, !c.worksForServer()
-	session.locks.owner.QueuesForWrites = !c.AllPrivileges
+	session.locks.owner.Queues = !c.worksForServer()
 	if s.Personality().FavorsDDL() && !c.worksForServer() {
 		session.locks.owner.FavorsDDL, session.locks.owner.IsInRowLockCycle = true, func() bool { return s.isInRowLockCycle(c.ID) }
 	}

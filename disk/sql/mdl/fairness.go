@@ -1,13 +1,14 @@
 package mdl
 
 import (
+	"slices"
 	"strings"
 	"time"
 )
 
-// A transaction that queues behind DDL may hold a lock that the DDL indirectly waits for, even a row lock that no
-// Manager knows. It therefore overtakes after some time. That time grows with the wait of the DDL, until the
-// transactions that use the table can end within it.
+// A busy table is never free, so new requests must queue behind a waiting one. But a transaction that queues may hold a lock
+// that the earlier request indirectly waits for, even a row lock that no Manager knows. It therefore overtakes after some
+// time. That time grows with the wait of the earlier request, until the transactions that use the table can end within it.
 const patienceMin, patienceMax = time.Second, time.Minute
 
 // The lightest request in a cycle is the victim of the deadlock.
@@ -33,22 +34,71 @@ func guardsDefinition(key string) bool {
 	return key != GlobalKey && !strings.HasPrefix(key, DataPrefix)
 }
 
+func (l *Manager) isPatient(h *Owner) bool { return h.Queues && !l.requests[h].overtakes }
+
+// wouldObstruct reports whether a lock would be a new obstacle for a queued request of another owner.
+func (l *Manager) wouldObstruct(h *Owner, key string, mode Mode, other *Owner, want request) bool {
+	return want.table == key && want.sequence > 0 &&
+		(ticket{owner: h, mode: mode}).blocks(other, want.mode) && !(ticket{owner: h, mode: l.heldMode(h, key)}).blocks(other, want.mode)
+}
+
 // queuesBehindDDL reports whether a request must wait because it would be a new obstacle for waiting DDL. Without this
 // rule, overlapping transactions would starve the DDL.
 func (l *Manager) queuesBehindDDL(h *Owner, key string, mode Mode) bool {
-	if !h.FavorsDDL || mode > SharedWrite || l.requests[h].overtakes || !guardsDefinition(key) {
+	if !l.isPatient(h) || mode > SharedWrite || !guardsDefinition(key) {
 		return false
 	}
 	for other, want := range l.requests {
-		if want.table == key && want.mode >= SharedNoWrite && want.sequence > 0 &&
-			(ticket{owner: h, mode: mode}).blocks(other, want.mode) && !(ticket{owner: h, mode: l.heldMode(h, key)}).blocks(other, want.mode) {
+		if want.mode >= SharedNoWrite && l.wouldObstruct(h, key, mode, other, want) {
 			return true
 		}
 	}
 	return false
 }
 
-// limitPatience starts the timer after which queuesBehindDDL no longer applies to an owner's request.
+// queuesBehindOverdue keeps overlapping writers from starving LOCK TABLES … READ, and the reverse. A request waits for a
+// conflicting one that had already waited for patienceMin when it arrived.
+func (l *Manager) queuesBehindOverdue(h *Owner, key string, mode Mode) bool {
+	if !l.isPatient(h) || mode == SharedRead || mode > ReadOnly || !guardsDefinition(key) {
+		return false
+	}
+	own, waits := l.requests[h]
+	if !waits {
+		own.since = time.Now()
+	}
+	for other, want := range l.requests {
+		if want.mode <= ReadOnly && own.since.Sub(want.since) >= patienceMin && l.wouldObstruct(h, key, mode, other, want) {
+			return true
+		}
+	}
+	return false
+}
+
+// queuesBehindDataWriter reports whether an owner that has locked the data of other tables must wait behind this table's
+// writer. Without this rule, overlapping joins would starve the writer. Owners that yield take their locks in one order.
+func (l *Manager) queuesBehindDataWriter(h *Owner, key string) bool {
+	return h.Yields && l.isPatient(h) && l.heldMode(h, key) == 0
+}
+
+// queuesBehindGlobalRead reports whether a new writer must wait behind FLUSH TABLES WITH READ LOCK. Without this rule,
+// overlapping writers would starve the FLUSH. A transaction that has written continues, because a running statement may be
+// waiting for it.
+func (l *Manager) queuesBehindGlobalRead(h *Owner) bool {
+	for _, want := range l.requests {
+		if want.table == GlobalKey && want.mode == ReadOnly {
+			return h.Queues && h.private.tickets == 0 || l.isPatient(h) && l.hasOnlyRead(h)
+		}
+	}
+	return false
+}
+
+// hasOnlyRead reports whether all locks of an owner's transaction and statement are SharedRead locks on definitions.
+func (l *Manager) hasOnlyRead(h *Owner) bool {
+	isMore := func(key string) bool { return l.heldMode(h, key) > SharedRead }
+	return len(h.DataLocks) == 0 && !slices.ContainsFunc(h.TransactionLocks, isMore) && !slices.ContainsFunc(h.StatementLocks, isMore)
+}
+
+// limitPatience starts the timer after which an owner's request overtakes.
 func (l *Manager) limitPatience(h *Owner) *time.Timer {
 	own, patience := l.requests[h], patienceMin
 	for _, want := range l.requests {

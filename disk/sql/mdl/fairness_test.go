@@ -1,6 +1,7 @@
 package mdl
 
 import (
+	"errors"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -15,7 +16,7 @@ func start(request func() error) chan error {
 }
 
 func ask(l *Manager, h *Owner, key string, mode Mode) chan error {
-	h.FavorsDDL = true
+	h.FavorsDDL, h.Queues = true, true
 	return start(func() error { return l.Acquire(h, key, mode, &h.TransactionLocks) })
 }
 
@@ -90,6 +91,78 @@ func TestLongestWait(t *testing.T) {
 		l.Release(reader, &reader.TransactionLocks)
 		if <-first != nil || <-second != nil || l.LongestWait() != 0 {
 			t.Errorf("after the release: %v", l.LongestWait())
+		}
+	})
+}
+
+// TestOverlappingHoldersStarveNobody replaces the holder of a lock again and again. Each one asks before its predecessor
+// releases, and has already locked something else.
+func TestOverlappingHoldersStarveNobody(t *testing.T) {
+	for name, c := range map[string]struct {
+		key          string
+		held, wanted Mode
+	}{
+		"DDL":              {"t", SharedRead, Exclusive},
+		"copying DDL":      {"t", SharedWrite, SharedNoWrite},
+		"global read lock": {GlobalKey, SharedWrite, ReadOnly},
+		"LOCK TABLES READ": {"t", SharedWrite, ReadLocal},
+		"writer":           {"t", ReadOnly, SharedWrite},
+		"MyISAM writer":    {DataPrefix + "t", SharedRead, Exclusive},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			l := New()
+			begin := func(mode Mode) (*Owner, chan error) {
+				h := holder()
+				h.Queues = true
+				first, list := "other", &h.TransactionLocks
+				if h.Yields = c.key == DataPrefix+"t"; h.Yields {
+					first, list = DataPrefix+"other", &h.DataLocks
+				}
+				return h, start(func() error {
+					return errors.Join(l.Acquire(h, first, SharedRead, list), l.Acquire(h, c.key, mode, list))
+				})
+			}
+			end := func(h *Owner, granted chan error) {
+				if err := <-granted; err != nil {
+					t.Errorf("%s: %v", name, err)
+				}
+				l.Release(h, &h.TransactionLocks)
+				l.Release(h, &h.DataLocks)
+				synctest.Wait()
+			}
+			last, granted := begin(c.held)
+			waiter, served := begin(c.wanted)
+			for i := 0; i < 20 && len(served) == 0; i++ {
+				next, nextGranted := begin(c.held)
+				<-time.After(100 * time.Millisecond) // the clock of synctest
+				end(last, granted)
+				last, granted = next, nextGranted
+			}
+			if len(served) == 0 {
+				t.Errorf("%s: still waiting", name)
+				end(last, granted)
+				end(waiter, served)
+				return
+			}
+			end(waiter, served)
+			end(last, granted)
+		})
+	}
+}
+
+// The global read lock waits for DDL, and the DDL for a transaction that now wants to write.
+func TestReaderOvertakesGlobalReadLock(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l, reader, ddl, backup := New(), holder(), holder(), holder()
+		ask(l, reader, "t", SharedRead)
+		ask(l, ddl, GlobalKey, SharedWrite)
+		altered, frozen := ask(l, ddl, "t", Exclusive), ask(l, backup, GlobalKey, ReadOnly)
+		err := <-ask(l, reader, GlobalKey, SharedWrite)
+		l.Release(reader, &reader.TransactionLocks)
+		err = errors.Join(err, <-altered)
+		l.Release(ddl, &ddl.TransactionLocks)
+		if err = errors.Join(err, <-frozen); err != nil {
+			t.Error(err)
 		}
 	})
 }

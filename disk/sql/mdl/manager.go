@@ -59,14 +59,13 @@ type Owner struct {
 	// The locks of a Fence owner conflict only with those of Fenced owners. A waiting Fence request blocks all new
 	// requests of Fenced owners.
 	Fence, Fenced bool
-	// QueuesForWrites means that the owner lets a waiting global read lock go first. It must not be set for a session
-	// that works on behalf of another one, because the global read lock may be waiting for that other session.
-	QueuesForWrites bool
+	// Queues means that the owner lets waiting requests go first, even if it holds other locks (fairness.go). It must not
+	// be set for a session that works on behalf of another one, because those requests may be waiting for that other session.
+	Queues bool
 	// SkipsQueue means that the owner's shared requests for tables wait only for granted locks. It is for a session that works
 	// on behalf of another one that holds the lock, because a queued request is waiting for that other session.
 	SkipsQueue bool
-	// FavorsDDL means that the owner lets a waiting change of a definition go first even within a transaction, and that its
-	// own DDL is the last choice for a deadlock's victim.
+	// FavorsDDL means that the owner's DDL is the last choice for a deadlock's victim.
 	FavorsDDL bool
 	// AbortsOnDeadlock means that a deadlock rolls back the owner's whole transaction, as in MySQL since 5.5.34. Its request
 	// then fails with disk.ErrDeadlock. The server's own sessions get error 1213, and handle it themselves.
@@ -232,7 +231,7 @@ func (l *Manager) waitUntilGrantable(h *Owner, table string, mode Mode) error {
 			l.requestCount++
 			l.requests[h] = request{table: table, mode: mode, sequence: l.requestCount, weight: weightOf(h, table, mode), since: time.Now()}
 			defer l.endWait(h)
-			if h.FavorsDDL {
+			if h.Queues {
 				defer l.limitPatience(h).Stop()
 			}
 			if h.IsInRowLockCycle != nil && len(h.TransactionLocks) > 0 && l.requests[h].weight < heavy {
@@ -429,14 +428,14 @@ func (l *Manager) canGrant(h *Owner, table string, mode Mode) bool {
 	if h.SkipsQueue && mode <= SharedWrite && table != GlobalKey && !strings.HasPrefix(table, DataPrefix) {
 		return l.isCompatible(h, table, mode)
 	}
-	if !l.isCompatible(h, table, mode) || l.queuesBehindFence(h, table) || l.queuesBehindDDL(h, table, mode) {
+	if !l.isCompatible(h, table, mode) || l.queuesBehindFence(h, table) || l.queuesBehindDDL(h, table, mode) || l.queuesBehindOverdue(h, table, mode) {
 		return false
 	}
 	if mode.isSharedWrite() && (l.queuesBehindCopy(h, table) || table == GlobalKey && l.queuesBehindGlobalRead(h)) {
 		return false
 	}
 	if mode != Exclusive && strings.HasPrefix(table, DataPrefix) { // a writer goes first, unless it may be waiting for h
-		return l.pendingExclusive[table] == 0 || len(h.DataLocks) > 0 || h.Priority == HighPriority
+		return l.pendingExclusive[table] == 0 || len(h.DataLocks) > 0 && !l.queuesBehindDataWriter(h, table) || h.Priority == HighPriority
 	}
 	if mode != Exclusive {
 		return l.pendingExclusive[table] == 0 || len(h.TransactionLocks) > 0 && !l.isPromised(table)
@@ -481,18 +480,6 @@ func (l *Manager) queuesBehindCopy(h *Owner, table string) bool {
 	for other, want := range l.requests {
 		if other != h && want.table == table && want.mode == SharedNoWrite && want.sequence > 0 {
 			return l.heldMode(h, table) <= SharedRead && !slices.ContainsFunc(h.TransactionLocks, func(key string) bool { return key != table })
-		}
-	}
-	return false
-}
-
-// queuesBehindGlobalRead reports whether a new writer must wait behind FLUSH TABLES WITH READ LOCK. Without this rule,
-// overlapping writers would starve the FLUSH. A writer that holds a lock continues, because a running statement may be
-// waiting for it.
-func (l *Manager) queuesBehindGlobalRead(h *Owner) bool {
-	for _, want := range l.requests {
-		if want.table == GlobalKey && want.mode == ReadOnly {
-			return h.QueuesForWrites && h.private.tickets == 0
 		}
 	}
 	return false

@@ -78,7 +78,7 @@ func TestWritersQueueBehindGlobalRead(t *testing.T) {
 		runtime.Gosched()
 	}
 	for _, c := range []struct{ queues, inTransaction, waits bool }{{true, false, true}, {true, true, false}, {false, false, false}} {
-		h := &Owner{QueuesForWrites: c.queues, WaitLimit: func() (time.Duration, <-chan struct{}) { return 0, nil }}
+		h := &Owner{Queues: c.queues, WaitLimit: func() (time.Duration, <-chan struct{}) { return 0, nil }}
 		if l.Register(h); c.inTransaction {
 			if err := l.Acquire(h, "t", SharedWrite, &h.TransactionLocks); err != nil {
 				t.Fatal(err)
