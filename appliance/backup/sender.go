@@ -271,7 +271,7 @@ func (s *sender) closeGroup() (group record.Group, databases []uint16) {
 
 // flush requests early delivery of the open group. It does not wait for a running script.
 func (s *sender) flush() {
-	if stream := s.service.Keys.Stream; stream.FlushSoon() {
+	if stream := s.service.Keys.Stream; stream.FlushEventually() {
 		stream.Flush()
 	}
 }

@@ -104,7 +104,7 @@ func (s *sender) follow(ctx context.Context, in *frameReader) error {
 			second.Reset(untilNextSecond())
 			err = s.sendThrough(ctx, states)
 		case <-ticks.C:
-			keys.Stream.FlushSoon()
+			keys.Stream.FlushEventually()
 			if err = s.sendChanges(); err == nil && time.Now().After(states.due) {
 				err = states.send()
 			}

@@ -3,6 +3,7 @@ package effects
 import (
 	"testing"
 
+	"github.com/pandabeardb/panda/internal/testenv"
 	"github.com/pandabeardb/panda/slab"
 )
 
@@ -43,4 +44,25 @@ func TestFlushSoonDoesNotWait(t *testing.T) {
 	if _, records, _ := q.Next(); records == nil {
 		t.Error("nothing was delivered")
 	}
+}
+
+// TestFlushEventuallyWithOverlappingCommands lets each of two loops begin a command before the other one's has ended.
+func TestFlushEventuallyWithOverlappingCommands(t *testing.T) {
+	store := newStore(t, 2)
+	s := New(store, Config{Loops: 2})
+	s.Follow(NewQueue(1<<20, nil))
+	begin := func(loop uint16) {
+		s.BeginAtomic(loop, false)
+		set(t, store.Handle(int(loop)), "key", []byte("value"), slab.Spec{})
+	}
+	group, running := s.Open(), uint16(0)
+	begin(running)
+	defer func() { s.EndAtomic(running) }()
+	testenv.Await(t, "the group to be delivered", func() bool {
+		s.FlushEventually()
+		begin(1 - running)
+		s.EndAtomic(running)
+		running = 1 - running
+		return s.Given() >= group
+	})
 }

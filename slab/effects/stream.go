@@ -35,9 +35,10 @@ type Stream struct {
 	evicted  atomic.Bool // a reader has requested EvictedItems
 	hurry    func()      // wakes the log's writer, which is then the only caller of Cut; nil if there is no log
 
-	cutting sync.Mutex // serializes Flush
-	chunks  []record.Chunk
-	wait    *time.Timer // used by Cut
+	flushing atomic.Bool // a goroutine of FlushEventually is running
+	cutting  sync.Mutex  // serializes Flush
+	chunks   []record.Chunk
+	wait     *time.Timer // used by Cut
 
 	evictions replicaEvictions
 
@@ -317,6 +318,21 @@ func (s *Stream) FlushSoon() bool {
 	s.Cut()
 	s.Done()
 	return true
+}
+
+// FlushEventually is like FlushSoon. If that fails, it also starts a goroutine that waits for the running scripts and
+// transactions, because on a busy server the next attempt would meet other ones.
+func (s *Stream) FlushEventually() bool {
+	if s.FlushSoon() {
+		return true
+	}
+	if !s.flushing.Swap(true) {
+		go func() {
+			defer s.flushing.Store(false)
+			s.Flush()
+		}()
+	}
+	return false
 }
 
 // Flush closes the open group and delivers it. With a log, it only wakes the writer and does not wait. It returns the
