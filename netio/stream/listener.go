@@ -122,6 +122,12 @@ const (
 	drainInterval = 5 * time.Millisecond
 )
 
+// isDrained reports whether a connection that has just served a request may be closed. Closing it with unread input
+// could discard the reply.
+func (c *Conn) isDrained() bool {
+	return len(c.plain) == c.plainAt && c.raw.Reader().Len() == 0 && time.Since(c.accepted) > drainGrace
+}
+
 // Drain stops accepting connections and closes each open one between two requests. It returns when none is left or
 // ctx ends; Close must follow.
 func (s *Server) Drain(ctx context.Context) {

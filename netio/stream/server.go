@@ -156,6 +156,11 @@ func (s *Server) request(ctx context.Context, _ netpoll.Connection) error {
 			return nil
 		}
 		c.Release()
+		if s.draining.Load() && c.isDrained() { // Drain rarely finds a busy connection between two requests
+			c.endDirect()
+			c.Close()
+			return nil
+		}
 		if len(c.plain) == c.plainAt && !c.linger() { // a further request may already be buffered
 			return nil
 		}

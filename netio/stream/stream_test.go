@@ -246,3 +246,17 @@ func TestSilentClientsAreProbed(t *testing.T) {
 		t.Errorf("SO_KEEPALIVE is off: %v", err)
 	}
 }
+
+// TestBusyConnectionDrains checks that a connection closes after its reply, without a poll of Drain having to find it idle.
+func TestBusyConnectionDrains(t *testing.T) {
+	c, _ := dial(t, func(c *Conn) error {
+		c.accepted = c.accepted.Add(-2 * drainGrace)
+		c.server.draining.Store(true)
+		return echo(c)
+	})
+	c.SetDeadline(time.Now().Add(time.Minute))
+	io.WriteString(c, "firstsecon")
+	if got, err := io.ReadAll(c); string(got) != "FIRSTSECON" || err != nil {
+		t.Errorf("got %q, %v", got, err)
+	}
+}
