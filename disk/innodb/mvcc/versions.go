@@ -10,10 +10,9 @@ type TableVersions struct {
 	EngineTable any // the engine's state of the table
 
 	// These fields change only under the exclusive latch.
-	versionIndexes      []*Index        // the clustered index first
-	tableLocks          []tableLock     // without the intention locks
-	tableRequests       []*tableRequest // the waiting ones, oldest first
-	autoIncrementHolder *Trx            // holds the AUTO-INC lock, unless that transaction has ended
+	versionIndexes      []*Index    // the clustered index first
+	tableLocks          []tableLock // without the intention locks
+	autoIncrementHolder *Trx        // holds the AUTO-INC lock, unless that transaction has ended
 	storedState
 	_ Padding
 
