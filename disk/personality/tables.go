@@ -59,7 +59,7 @@ func (p Personality) ZeroDatesNeedStrictMode() bool { return p == MySQL84 }
 // StampsBeforeTriggers reports whether a BEFORE trigger sees, and may replace, the value of ON UPDATE CURRENT_TIMESTAMP.
 func (p Personality) StampsBeforeTriggers() bool { return p == MySQL84 }
 
-// FavorsDDL reports whether transactions lose their deadlocks with DDL, and whether a cascade
+// FavorsDDL reports whether a deadlock between DDL and row locks is detected, and whether a cascade
 // takes a metadata lock. Every deadlock then rolls back and ends its victim's transaction.
 func (p Personality) FavorsDDL() bool { return p == MySQL84 }
 

@@ -58,7 +58,7 @@ func (p *alterPlan) checkRepeatableDefaults() error {
 // deadlock, because each keeps the other's definition locked.
 func (p *alterPlan) lockRelationships() error {
 	s := p.session
-	if !s.locks.owner.FavorsDDL || s.locks.lockedTables != nil {
+	if !s.locks.favorsDDL || s.locks.lockedTables != nil {
 		return nil
 	}
 	var keys []string
@@ -135,7 +135,7 @@ func (s schemaChange) checkChildrenAmong(parent *planner.Source, dropped []*ast.
 // LockChild implements disk.CascadeHost. Without this lock, DDL would wait for the transaction while it keeps
 // writers out, and only a timeout would end the deadlock if the transaction used the table again.
 func (s txnHost) LockChild(t *disk.Table) error {
-	if !s.session.locks.owner.FavorsDDL || s.session.locks.lockedTables != nil || disk.IsAlterCopy(t.Name) {
+	if !s.session.locks.favorsDDL || s.session.locks.lockedTables != nil || disk.IsAlterCopy(t.Name) {
 		return nil
 	}
 	return s.session.locks.acquireUncounted(s.session.locks.keyOf(t.Schema, t.Name), mdl.SharedWrite)

@@ -209,7 +209,7 @@ func (s *Server) Connect(c *Client, hangUp func()) (*Session, error) {
 	session.locks.counters, session.locks.owner.AbortsOnDeadlock = session.counters, !c.worksForServer()
 	session.locks.owner.Queues = !c.worksForServer()
 	if s.Personality().FavorsDDL() && !c.worksForServer() {
-		session.locks.owner.FavorsDDL, session.locks.owner.IsInRowLockCycle = true, func() bool { return s.isInRowLockCycle(c.ID) }
+		session.locks.favorsDDL, session.locks.owner.IsInRowLockCycle = true, func() bool { return s.isInRowLockCycle(c.ID) }
 	}
 	session.locks.owner.WaitLimit = func() (time.Duration, <-chan struct{}) {
 		return session.variables.TableLockWait, session.evalSession.Killed

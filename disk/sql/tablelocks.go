@@ -20,6 +20,7 @@ type tableLocks struct {
 	last               struct{ schema, name, key string } // see keyOf
 	data               dataLocks
 	counters           *variables.SessionStatus
+	favorsDDL          bool // see Personality.FavorsDDL; false for the server's own sessions
 
 	gates       []string                  // gate locks of the moving databases that the session uses
 	checkSchema func(schema string) error // called after a database was locked; may be nil

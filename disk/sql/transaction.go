@@ -100,7 +100,7 @@ func (s tableLocking) endIfAborted(err error) {
 	if err == nil || !l.owner.AbortsOnDeadlock || s.session.calls.inSubStatement() || !t.IsAbortedBy(err) {
 		return
 	}
-	if t.EndAfter(err, !l.owner.FavorsDDL); l.lockedTables == nil && !t.IsPrepared() { // or the winner would still wait
+	if t.EndAfter(err, !l.favorsDDL); l.lockedTables == nil && !t.IsPrepared() { // or the winner would still wait
 		l.releaseTransaction()
 	}
 }

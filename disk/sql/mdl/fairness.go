@@ -24,7 +24,7 @@ func weightOf(h *Owner, key string, mode Mode) weight {
 	switch {
 	case h.Yields:
 		return light
-	case h.FavorsDDL && mode >= Upgradable && guardsDefinition(key):
+	case h.Queues && mode >= Upgradable && guardsDefinition(key):
 		return heavy
 	}
 	return ordinary
@@ -56,10 +56,11 @@ func (l *Manager) queuesBehindDDL(h *Owner, key string, mode Mode) bool {
 	return false
 }
 
-// queuesBehindOverdue keeps overlapping writers from starving LOCK TABLES … READ, and the reverse. A request waits for a
-// conflicting one that had already waited for patienceMin when it arrived.
+// queuesBehindOverdue keeps overlapping uses of LOCK TABLES … READ from starving a writer. Such a request waits for a
+// writer that had already waited for patienceMin when it arrived. Writers never queue behind it, or a dump that waits for
+// one idle transaction would stall them all.
 func (l *Manager) queuesBehindOverdue(h *Owner, key string, mode Mode) bool {
-	if !l.isPatient(h) || mode == SharedRead || mode > ReadOnly || !guardsDefinition(key) {
+	if !l.isPatient(h) || mode == SharedRead || mode.isSharedWrite() || mode > ReadOnly || !guardsDefinition(key) {
 		return false
 	}
 	own, waits := l.requests[h]

@@ -16,7 +16,7 @@ func start(request func() error) chan error {
 }
 
 func ask(l *Manager, h *Owner, key string, mode Mode) chan error {
-	h.FavorsDDL, h.Queues = true, true
+	h.Queues = true
 	return start(func() error { return l.Acquire(h, key, mode, &h.TransactionLocks) })
 }
 
@@ -105,7 +105,6 @@ func TestOverlappingHoldersStarveNobody(t *testing.T) {
 		"DDL":              {"t", SharedRead, Exclusive},
 		"copying DDL":      {"t", SharedWrite, SharedNoWrite},
 		"global read lock": {GlobalKey, SharedWrite, ReadOnly},
-		"LOCK TABLES READ": {"t", SharedWrite, ReadLocal},
 		"writer":           {"t", ReadOnly, SharedWrite},
 		"MyISAM writer":    {DataPrefix + "t", SharedRead, Exclusive},
 	} {
@@ -164,5 +163,27 @@ func TestReaderOvertakesGlobalReadLock(t *testing.T) {
 		if err = errors.Join(err, <-frozen); err != nil {
 			t.Error(err)
 		}
+	})
+}
+
+// A dump that waits for an idle transaction does not stall the other writers.
+func TestWritersPassWaitingReadLock(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l, idle, dump, writer := New(), holder(), holder(), holder()
+		ask(l, idle, "t", SharedWrite)
+		locked := ask(l, dump, "t", ReadLocal)
+		<-time.After(3 * patienceMin) // the clock of synctest
+		written := ask(l, writer, "t", SharedWrite)
+		if len(written) == 0 {
+			t.Error("the writer waits")
+		}
+		l.Release(idle, &idle.TransactionLocks)
+		if len(written) > 0 {
+			l.Release(writer, &writer.TransactionLocks)
+		}
+		if err := <-locked; err != nil {
+			t.Error(err)
+		}
+		l.Release(dump, &dump.TransactionLocks)
 	})
 }

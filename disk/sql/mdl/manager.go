@@ -61,12 +61,11 @@ type Owner struct {
 	Fence, Fenced bool
 	// Queues means that the owner lets waiting requests go first, even if it holds other locks (fairness.go). It must not
 	// be set for a session that works on behalf of another one, because those requests may be waiting for that other session.
+	// The DDL of such an owner is the last choice for a deadlock's victim.
 	Queues bool
 	// SkipsQueue means that the owner's shared requests for tables wait only for granted locks. It is for a session that works
 	// on behalf of another one that holds the lock, because a queued request is waiting for that other session.
 	SkipsQueue bool
-	// FavorsDDL means that the owner's DDL is the last choice for a deadlock's victim.
-	FavorsDDL bool
 	// AbortsOnDeadlock means that a deadlock rolls back the owner's whole transaction, as in MySQL since 5.5.34. Its request
 	// then fails with disk.ErrDeadlock. The server's own sessions get error 1213, and handle it themselves.
 	AbortsOnDeadlock bool
