@@ -14,10 +14,16 @@ import (
 
 // A shutdown ends an endless script, and never stores half of its changes.
 func TestShutdownDuringEndlessScript(t *testing.T) {
-	for _, test := range []struct{ name, script, shutdown string }{
-		{"NOSAVE after a write", "redis.call('set','half',1)", "SHUTDOWN NOSAVE"},
-		{"SHUTDOWN after a read", "redis.call('get','half')", "SHUTDOWN"},
-		{"a signal after a read", "redis.call('get','half')", ""},
+	const write, read = "redis.call('set','half',1)", "redis.call('get','half')"
+	for _, test := range []struct {
+		name, script, save string
+		signals            bool
+		shutdown           string
+	}{
+		{"NOSAVE after a write", write, "", false, "SHUTDOWN NOSAVE"},
+		{"NOSAVE during the final save", write, "3600 1", true, "SHUTDOWN NOSAVE"},
+		{"SHUTDOWN after a read", read, "3600 1", false, "SHUTDOWN"},
+		{"a signal after a read", read, "", true, ""},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			t.Parallel()
@@ -25,7 +31,7 @@ func TestShutdownDuringEndlessScript(t *testing.T) {
 			_, port, _ := net.SplitHostPort(address)
 			start := func() *running {
 				r := launchProgram(t, exec.Command(program(t, "panda"), "redis-server", "--bind", "127.0.0.1", "--port", port, "--dir", dir,
-					"--save", "", "--appendonly", "yes", "--appendfsync", "always", "--busy-reply-threshold", "100"))
+					"--save", test.save, "--appendonly", "yes", "--appendfsync", "always", "--busy-reply-threshold", "100"))
 				r.said(t, "Ready to accept")
 				return r
 			}
@@ -38,16 +44,17 @@ func TestShutdownDuringEndlessScript(t *testing.T) {
 			defer conn.Close()
 			io.WriteString(conn, `EVAL "`+test.script+` while true do end" 0`+"\r\n")
 			testenv.Await(t, "BUSY", func() bool { return strings.HasPrefix(exchangeLines(t, address, "PING; QUIT"), "-BUSY") })
-			if test.shutdown == "SHUTDOWN NOSAVE" {
+			if test.script == write {
 				for range 4 { // connections go to different loops
 					if got := exchangeLines(t, address, "SHUTDOWN; SHUTDOWN ABORT; PING; QUIT"); strings.Count(got, "-BUSY") != 2 {
 						t.Fatalf("without NOSAVE: %s", got)
 					}
 				}
 			}
-			if test.shutdown == "" {
+			if test.signals {
 				server.Process.Signal(syscall.SIGTERM)
-			} else {
+			}
+			if test.shutdown != "" {
 				exchangeLines(t, address, test.shutdown)
 			}
 			if code := server.exit(t); code != 0 {

@@ -154,6 +154,11 @@ func (p *process) served() {
 func (p *process) serve() int {
 	defer p.control.close()
 	defer p.launch.manager.close()
+	if server := p.node.redis.server; server != nil {
+		served := make(chan struct{})
+		defer close(served)
+		go p.exitIfAbandoned(server.Abandoned(), served)
+	}
 	if handedOver := p.wait(); handedOver {
 		return config.ExitOK
 	}
@@ -162,6 +167,30 @@ func (p *process) serve() int {
 	code := p.stop()
 	p.removePIDFile()
 	return code
+}
+
+// exitIfAbandoned ends the process if SHUTDOWN NOSAVE abandons a script, which blocks any save, shutdown or upgrade. The
+// keyspace is left as after a crash.
+func (p *process) exitIfAbandoned(abandoned, served <-chan struct{}) {
+	select {
+	case <-served:
+		return
+	case <-abandoned:
+	}
+	p.log.Warn("[redis] stopping in the middle of a script: its changes are lost, and so are all others that were not yet persisted")
+	closed := make(chan error, 1)
+	go func() { closed <- p.node.closeMySQL() }()
+	var err error
+	select {
+	case err = <-closed:
+	case <-time.After(time.Minute): // a query of the keyspace may wait for the script
+		err = context.DeadlineExceeded
+	}
+	if err != nil {
+		p.log.Warn("the node did not stop cleanly", "error", err)
+	}
+	p.removePIDFile()
+	os.Exit(config.ExitOK)
 }
 
 // complain logs a problem that does not stop the node. When run as memcached, it prints memcached's sentence instead.
@@ -347,32 +376,13 @@ func signalName(s os.Signal) string {
 	return s.String()
 }
 
-// stopAroundScript ends a shutdown that a script blocks. The keyspace is left as after a crash.
-func (p *process) stopAroundScript() int {
-	p.log.Warn("[redis] stopping in the middle of a script: its changes are lost, and so are all others that were not yet persisted")
-	closed := make(chan error, 1)
-	go func() { closed <- p.node.closeMySQL() }()
-	var err error
-	select {
-	case err = <-closed:
-	case <-time.After(time.Minute): // a query of the keyspace may wait for the script
-		err = context.DeadlineExceeded
-	}
-	if err != nil {
-		p.log.Warn("the node did not stop cleanly", "error", err)
-	}
-	return config.ExitOK
-}
-
 // stop shuts the node down; a second signal stops it at once.
 func (p *process) stop() int {
 	n := p.node
 	ctx, cancel := context.WithTimeout(context.Background(), stopTimeout)
 	defer cancel()
-	var abandoned <-chan struct{}
 	if server := n.redis.server; server != nil {
 		server.EndScripts() // counting the items waits for their locks
-		abandoned = server.Abandoned()
 	}
 	var items int64
 	transport, done := n.net.Transport(), make(chan error, 1)
@@ -382,8 +392,6 @@ func (p *process) stop() int {
 	}()
 	for {
 		select {
-		case <-abandoned:
-			return p.stopAroundScript()
 		case err := <-done:
 			switch {
 			case err != nil && n.config.AsMemcached: // memcached does not report this

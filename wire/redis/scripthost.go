@@ -216,7 +216,7 @@ func (r *scriptRun) Poll() error {
 // group open, so that no log, replica or client gets half of its changes.
 func (r *scriptRun) abandonIfAsked() {
 	srv := r.w.server
-	if !srv.ending.Load() || srv.saving.atEnd.Load() != unsaved || !r.is(runWrote) {
+	if srv.saving.atEnd.Load() != unsaved || !r.is(runWrote) {
 		return
 	}
 	select {
