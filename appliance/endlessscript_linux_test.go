@@ -67,3 +67,35 @@ func TestShutdownDuringEndlessScript(t *testing.T) {
 		})
 	}
 }
+
+// A crash in the middle of a transaction also undoes the transaction's changes of functions.
+func TestFunctionIsRecoveredWithItsTransaction(t *testing.T) {
+	t.Parallel()
+	dir, address := t.TempDir(), ports.Address(t)
+	_, port, _ := net.SplitHostPort(address)
+	start := func() *running {
+		r := launchProgram(t, exec.Command(program(t, "panda"), "redis-server", "--bind", "127.0.0.1", "--port", port, "--dir", dir,
+			"--save", "", "--appendonly", "yes", "--busy-reply-threshold", "200"))
+		r.said(t, "Ready to accept")
+		return r
+	}
+	server := start()
+	conn, err := net.Dial("tcp", address)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer conn.Close()
+	io.WriteString(conn, `MULTI
+FUNCTION LOAD "#!lua name=half\nredis.register_function('f', function() end)"
+EVAL "while true do end" 0
+SET k 1
+EXEC
+`)
+	testenv.Await(t, "BUSY", func() bool { return strings.HasPrefix(exchangeLines(t, address, "PING; QUIT"), "-BUSY") })
+	server.Process.Kill()
+	server.exit(t)
+	start()
+	if got := exchangeLines(t, address, "FUNCTION LIST; EXISTS k; QUIT"); got != "*0 :0 +OK" {
+		t.Errorf("after the restart: %s", got)
+	}
+}

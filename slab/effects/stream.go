@@ -188,6 +188,20 @@ func (s *Stream) BeginAtomic(source uint16, widens bool) {
 	b.atomic, b.widens = true, widens
 }
 
+// HoldGroup keeps the open group from closing until a loop's widening command ends, as the command's first effect would.
+// The records that the command passes to Put then share a group with its effects.
+func (s *Stream) HoldGroup(loop int) {
+	b := &s.sources[loop]
+	if !b.atomic || b.pinned != 0 {
+		return
+	}
+	if !b.kept {
+		b.mu.Lock()
+		b.kept = true
+	}
+	s.openFor(b)
+}
+
 // EndAtomic implements slab.EffectLog.
 func (s *Stream) EndAtomic(source uint16) {
 	b := &s.sources[source]

@@ -64,9 +64,11 @@ func (srv *Server) versionChanges(before map[string]*script.Library) {
 	srv.setVersions(versions)
 }
 
-// replyWhenReplicated answers a command that has changed libraries. In a cluster with one owner, no other node has
-// executed the command, so the reply waits until the live nodes have the change.
+// replyWhenReplicated answers a command that has changed libraries. The reply waits for the log as that of any write
+// does. In a cluster with one owner, no other node has executed the command, so it also waits until the live nodes have
+// the change.
 func replyWhenReplicated(c *command.Call, reply func(*resp.Writer)) {
+	of(c).worker.ObserveAll()
 	if srv := of(c).worker.server; srv.isMember() && srv.env.Cluster.Whole() {
 		replyWhenShared(c, false, reply)
 	} else {

@@ -79,6 +79,9 @@ func TestRepliesWait(t *testing.T) {
 		{reader, 0, []string{"EVAL", "return redis.call('GET', KEYS[1])", "1", "b"}},
 		{reader, 5, []string{"EVAL", "return redis.call('GET', 'a')", "1", "b"}},
 		{reader, 5, []string{"KEYS", "*"}},
+		{writer, 5, []string{"FUNCTION", "LOAD", "#!lua name=l\nredis.register_function('f', function() end)"}},
+		{writer, 5, []string{"FUNCTION", "DELETE", "l"}},
+		{writer, 5, []string{"FUNCTION", "FLUSH"}},
 	} {
 		c.client.send(c.request...)
 		if got := c.client.out.Barrier; got != c.barrier {

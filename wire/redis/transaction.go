@@ -17,6 +17,7 @@ type transaction struct {
 	flags      command.Flags // the union of the commands' flags
 	lacks      command.Flags // the flags that at least one command lacks
 	scripts    bool          // a command is a script
+	libraries  bool          // a command changes function libraries
 	subscribes bool          // a command changes subscriptions
 	bytes      int           // see storedBytes
 	writes     bool          // a command may change data, and so be sent to replicas
@@ -93,6 +94,7 @@ func (t *transaction) queue(srv *Server, row *command.Spec, args [][]byte, user 
 		t.bytes += storedBytes(args)
 	}
 	t.scripts = t.scripts || row.Scripts
+	t.libraries = t.libraries || row.Flags&command.Write != 0 && strings.HasPrefix(row.Name, "function|")
 	t.subscribes = t.subscribes || row.Subscribes
 	if changesRole(row) { // Sentinel sends it in a transaction
 		flags |= command.Loading
@@ -186,6 +188,9 @@ func exec(c *command.Call) {
 		w.unlock(nil)
 		return
 	}
+	if stream := w.server.env.Effects; t.libraries && stream != nil {
+		stream.HoldGroup(w.Handle.Number())
+	}
 	row, args, errors := c.Row, c.Args, c.Errors
 	start, wait := c.Start, c.MayWait
 	c.Array(len(t.commands))
@@ -239,7 +244,7 @@ func (w *worker) lockTransaction(t *transaction, watched []watchedKey) {
 	for _, k := range watched {
 		w.names = append(w.names, k.name)
 	}
-	widens, countsSubscribers := false, false
+	widens, countsSubscribers := t.libraries, false
 	for _, q := range t.commands {
 		if q.row.NeedsAllKeys(q.args) || q.row.Subscribes {
 			w.space.LockEvery(w.call.NowMS)
