@@ -50,7 +50,7 @@ type EffectLog interface {
 
 	// AppendFlush receives a FlushAll, after all earlier effects. `marks` has one element, sequence << 14 | slot, for
 	// every slot that has ever had an effect, in slot order. The slot's items up to that sequence are invalid. All
-	// shards may be locked, and `marks` is borrowed.
+	// shards are locked, and `marks` is borrowed.
 	AppendFlush(marks []uint64)
 }
 
@@ -113,15 +113,21 @@ func (s *Store) Flushes() uint32 { return s.flushes.Load() }
 
 // FlushAll invalidates every existing item of database 0. It records each slot's current sequence as a flush mark, and
 // items that are stored later are unaffected. The flush is atomic across shards. Each shard records its marks when it
-// is next locked, or at once if a log needs them. The memory is reclaimed on demand.
+// is next locked, or at once if a log needs them. The memory is reclaimed on demand. The caller holds no lock.
 func (s *Store) FlushAll() {
-	s.flushes.Add(1)
+	if s.loggedKinds.Load() == 0 {
+		s.flushes.Add(1)
+	} else {
+		s.WithAllLocked(func() { // no later change may reach the log before the flush: a Redis replica would lose it
+			n := s.flushes.Add(1)
+			for i := range s.shards {
+				s.shards[i].flush(n)
+			}
+			s.log.AppendFlush(s.flushMarks(true))
+		})
+	}
 	s.noteFlush()
 	s.reportFlush()
-	if s.loggedKinds.Load() == 0 {
-		return
-	}
-	s.log.AppendFlush(s.FlushMarks()) // locks every shard, but flushes are rare
 }
 
 // ReportEnds registers f to be called with each item that expires or is evicted, under the item's lock. f must not call

@@ -319,3 +319,28 @@ func TestMarks(t *testing.T) {
 		it.clear(bitStale | bitTokenSent | bitFetched | bitKeyEncoded | bitPadded | bitEvictable)
 	})
 }
+
+// flushWatcher is a log that calls a function for each flush.
+type flushWatcher struct {
+	keeper
+	onFlush func()
+}
+
+func (w *flushWatcher) AppendFlush([]uint64) { w.onFlush() }
+
+// A reader that ignores the marks would let a flush remove the later changes that were logged before it.
+func TestNoChangeOvertakesAFlushInTheLog(t *testing.T) {
+	s := newStore(t, Config{LimitBytes: 16 << 20, Loops: 1})
+	logged := false
+	s.LogEffects(&flushWatcher{onFlush: func() {
+		logged = true
+		var x Held
+		if k := s.Handle(0).Key(0, []byte("k")); s.Handle(0).TryLockOne(&k, &x) {
+			x.Unlock()
+			t.Error("a key can be changed after the flush and before its record")
+		}
+	}})
+	if s.FlushAll(); !logged {
+		t.Error("the flush was not logged")
+	}
+}
