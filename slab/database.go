@@ -58,6 +58,12 @@ func (s *Store) LoadDatabases() {
 	s.useDatabases(list)
 }
 
+// LookDatabases is Look for the item that stores the mapping.
+func (h *Handle) LookDatabases(f func(Item)) {
+	k := h.Key(tableDB, tableName)
+	h.Look(&k, 0, f)
+}
+
 // useDatabases activates a mapping. All shards are locked.
 func (s *Store) useDatabases(list []uint16) {
 	d := &databases{stored: list}

@@ -2,6 +2,7 @@ package persist
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -132,5 +133,48 @@ func TestSwapWithinASnapshot(t *testing.T) {
 	again.store.LoadDatabases()
 	if n := again.store.Handle(0).Count(0); n != keys {
 		t.Errorf("database 0 always had %d keys, and the snapshot has %d", keys, n)
+	}
+}
+
+// A client empties database 1 and refills it when the scan has passed the mapping of the databases.
+func TestFlushOfADatabaseWithinASnapshot(t *testing.T) {
+	const keys = 30_000
+	disk := diotest.New()
+	r := open(t, testConfig(disk, ModeSnapshot, FsyncNo))
+	defer r.close()
+	r.endSnapshots()
+	h := r.store.Handle(0)
+	refill := func(prefix string) {
+		var x slab.Held
+		h.LockEvery(&x)
+		defer x.Unlock()
+		if err := x.FlushDatabases(testNowMS, 1); err != nil {
+			t.Fatal(err)
+		}
+		db := uint16(1)
+		if list := r.store.Databases(); list != nil {
+			db = list[1]
+		}
+		for i := range keys {
+			r.put(&x, db, fmt.Sprint(prefix, i), i)
+		}
+	}
+	refill("old")
+	flushed := false
+	err := r.k.take(func(time.Duration) bool {
+		if !flushed && r.k.snapshots.doneItems.Load() > keys*4/5 {
+			flushed = true
+			refill("new")
+		}
+		return true
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	again := open(t, testConfig(crashed(t, r, disk), ModeSnapshot, FsyncNo))
+	defer again.close()
+	again.store.LoadDatabases()
+	if got, want := again.store.Databases(), r.store.Databases(); !slices.Equal(got, want) {
+		t.Errorf("the snapshot maps the databases to %v, want %v", got, want)
 	}
 }

@@ -43,6 +43,8 @@ func (x *Snapshot) show(v *View, it slab.Item, f func(*View)) {
 	}
 	if i := slices.Index(x.databases, v.DB); i >= 0 {
 		v.DB = uint16(i)
+	} else if v.DB > slab.CacheDB { // from a snapshot file that lacks the mapping of its databases
+		return
 	}
 	if v.look(it) {
 		f(v)
