@@ -3,6 +3,7 @@ package backup
 import (
 	"bytes"
 	"context"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
@@ -31,6 +32,20 @@ func clientDatabase(databases []uint16, stored uint16) (db uint16, ok bool) {
 		return uint16(i), true
 	}
 	return stored, int(stored) >= len(databases) && stored <= slab.CacheDB
+}
+
+// databasesAfter returns slab.Store.Databases as a group of changes leaves it, or nil if the group does not change it.
+func databasesAfter(group []byte) (databases []uint16) {
+	for newest := uint64(0); len(group) > 0; {
+		r, n := record.ParseChecked(group)
+		if group = group[n:]; r.Kind == record.KindSet && r.DB == databaseTable && r.Stamp > newest {
+			newest, databases = r.Stamp, []uint16{}
+			for v := r.Value; len(v) > 1; v = v[2:] {
+				databases = append(databases, binary.LittleEndian.Uint16(v))
+			}
+		}
+	}
+	return databases
 }
 
 // A replay is a temporary store with the keys of one key file, as they were at the moment of the backup.

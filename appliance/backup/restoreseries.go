@@ -189,18 +189,11 @@ func (k *keyReader) add(kind byte, payload []byte) error {
 	case kind != frameScan:
 		return errors.New("it has a frame of an unknown kind")
 	}
-	newest := uint64(0)
-	err := eachRecord(payload, func(r *record.Record, _ []byte) error {
-		if kind == frameChanges && r.Kind == record.KindSet && r.DB == databaseTable && r.Stamp > newest {
-			newest, k.databases = r.Stamp, []uint16{}
-			for v := r.Value; len(v) > 1; v = v[2:] {
-				k.databases = append(k.databases, binary.LittleEndian.Uint16(v))
-			}
-		}
-		return nil
-	})
-	if err != nil {
+	if err := eachRecord(payload, func(*record.Record, []byte) error { return nil }); err != nil {
 		return err
+	}
+	if databases := databasesAfter(payload); databases != nil && kind == frameChanges {
+		k.databases = databases
 	}
 	return k.out.add(kind, k.slots.filter(payload))
 }

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"slices"
 	"time"
 
 	"github.com/pandabeardb/panda/appliance/mysqld"
@@ -40,6 +39,7 @@ type sender struct {
 
 	queue        *timedQueue  // nil if no keys were requested
 	table        *route.Table // the last routing table in which the node owned the slots
+	databases    []uint16     // slab.Store.Databases after the groups that were sent; the store may be further
 	cacheFlushes uint32       // the store's count of cache flushes before the scan
 	loads        uint64       // the count of Keyspace.Loads before the scan
 	buffer       []byte
@@ -108,6 +108,7 @@ func (s *sender) attach() error {
 	}
 	s.loads, s.cacheFlushes, s.queue = loads, keys.Store.CacheMarkChanges(), newTimedQueue()
 	keys.Stream.Follow(s.queue)
+	s.databases = keys.Store.Databases() // any later change reaches the queue
 	return nil
 }
 
@@ -199,9 +200,17 @@ func (s *sender) sendChanges() error {
 		if records == nil {
 			return nil
 		}
+		s.noteDatabases(records)
 		if err := s.sendGroup(closed, records); err != nil || group >= last {
 			return err
 		}
+	}
+}
+
+// noteDatabases is called with each group before it is sent.
+func (s *sender) noteDatabases(group []byte) {
+	if databases := databasesAfter(group); databases != nil {
+		s.databases = databases
 	}
 }
 
@@ -228,7 +237,7 @@ func (s *sender) freeze(ctx context.Context) (m moment, err error) {
 	mark := func() {
 		m.Time = time.Now()
 		if s.queue != nil {
-			m.group, m.Databases = s.closeGroup()
+			m.group = s.closeGroup()
 			m.Functions, m.Users = s.service.Keys.functions(), s.service.Keys.users()
 			if store := s.service.Keys.Store; store.CacheMarkChanges() != s.cacheFlushes {
 				m.CacheMarks = store.CacheMarks()
@@ -254,19 +263,14 @@ func (s *sender) freeze(ctx context.Context) (m moment, err error) {
 	return m, writeMessage(s.out, report{Frozen: true})
 }
 
-// closeGroup closes the open group of effects. It returns the group, and the database numbering at the end of that
-// group.
-func (s *sender) closeGroup() (group record.Group, databases []uint16) {
-	keys := s.service.Keys
-	for {
-		databases, group = keys.Store.Databases(), keys.Stream.Open()
-		for began := time.Now(); keys.Stream.Open() == group && time.Since(began) < groupWaitMax; time.Sleep(100 * time.Microsecond) {
-			s.flush()
-		}
-		if slices.Equal(databases, keys.Store.Databases()) {
-			return group, databases
-		}
+// closeGroup closes the open group of effects, and returns it. A script or a slow log may keep it open for longer.
+func (s *sender) closeGroup() record.Group {
+	stream := s.service.Keys.Stream
+	group := stream.Open()
+	for began := time.Now(); stream.Open() == group && time.Since(began) < groupWaitMax; time.Sleep(100 * time.Microsecond) {
+		s.flush()
 	}
+	return group
 }
 
 // flush requests early delivery of the open group. It does not wait for a running script.
@@ -303,9 +307,10 @@ func (s *sender) finishKeys(ctx context.Context, m *moment) error {
 			return errTooSlow
 		}
 		if records == nil || group > m.group {
-			s.queue, m.Unconfirmed = nil, !s.service.refreshTable(ctx, s.request.Node)
+			s.queue, m.Databases, m.Unconfirmed = nil, s.databases, !s.service.refreshTable(ctx, s.request.Node)
 			return s.checkSent()
 		}
+		s.noteDatabases(records)
 		if err := s.sendRecords(frameChanges, records); err != nil {
 			return err
 		}

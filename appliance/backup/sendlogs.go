@@ -156,7 +156,7 @@ type stateWatch struct {
 
 func (w *stateWatch) read() keyState {
 	keys := w.service.Keys
-	state := keyState{Databases: keys.Store.Databases(), Functions: keys.functions(), Users: keys.users(), Logins: keys.Logins()}
+	state := keyState{Databases: w.databases, Functions: keys.functions(), Users: keys.users(), Logins: keys.Logins()}
 	if w.last == nil {
 		state.LimitBytes = keys.Store.Stats().LimitBytes
 	} else {
