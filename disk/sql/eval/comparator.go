@@ -108,6 +108,9 @@ func newComparator(s *Session, name string, x, y *Expression, rounds bool) (c Co
 	case (a.Fraction+b.Fraction > 0 || s.Personality.RoundsFractions()) && a.IsTemporal() && b.IsTemporal() && a.HasDate() != b.HasDate():
 		if c.Mode = AsDates; s.Personality.RoundsFractions() {
 			*x, *y = withDate(*x), withDate(*y)
+			if k := c.subqueryConstant; k != nil && !k.column.typ.HasDate() { // converting to the column's type would drop the date
+				c.subqueryConstant = nil
+			}
 		}
 	case a.Fraction > 0 && (l == values.ClassInt || l == values.ClassDecimal), b.Fraction > 0 && (k == values.ClassInt || k == values.ClassDecimal):
 		c.Mode = AsDecimals // a double has too few digits
