@@ -138,6 +138,9 @@ func (p *Part) encode(dst []byte, v *values.Value, t *values.Type, zone *time.Lo
 	if c.Type == disk.TypeYear && c.Length != 2 && v.Kind == values.Uint { // a comparison with a full year ignores the century of a YEAR(2)
 		*v = v.AsInteger()
 	}
+	if c.Type == disk.TypeYear && t.Column == disk.TypeBit { // its bytes would be read as digits
+		*v = v.AsInteger()
+	}
 	if c.Type == disk.TypeBit {
 		switch {
 		case v.IsEnum():
