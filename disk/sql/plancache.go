@@ -112,12 +112,13 @@ const planTTL = time.Second
 type parameterKind struct {
 	kind                   values.Kind
 	integer, binary, ascii bool  // for a string: whether it spells an integer, has no character set, and is ASCII
+	utf8mb4                bool  // see Value.IsUTF8MB4
 	digits, scale          uint8 // of a decimal; a time has only a scale
 }
 
 func parameterKindOf(v *values.Value) parameterKind {
 	_, integer := values.ParseCanonicalInteger(v)
-	kind := parameterKind{kind: v.Kind, integer: integer, binary: v.IsBinary(), ascii: v.IsASCII(), scale: v.Fraction()}
+	kind := parameterKind{kind: v.Kind, integer: integer, binary: v.IsBinary(), ascii: v.IsASCII(), utf8mb4: v.IsUTF8MB4(), scale: v.Fraction()}
 	if v.Kind == values.DecimalKind {
 		d := v.Decimal()
 		kind.digits, kind.scale = d.IntDigits, d.Scale

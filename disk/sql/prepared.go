@@ -214,6 +214,23 @@ func (s *Session) convertParameter(v values.Value, from uint16) values.Value {
 	return values.OfString(converted)
 }
 
+// variableAsParameter is convertParameter for a variable of EXECUTE ... USING. Under 8.4, a string keeps the characters
+// that the connection's character set lacks.
+func (p *Prepared) variableAsParameter(v values.Value, from uint16) values.Value {
+	s := p.session
+	if v.IsUTF8MB4() { // the variable was set from a parameter
+		v = v.WithCharset(0)
+	}
+	if v.Kind == values.String && !v.IsBinary() && from != s.variables.Connection && s.evalSession.Personality.DerivesParameterTypes() {
+		if _, exact := values.ConvertCharset(nil, v.Bytes(), from, s.variables.Connection); !exact {
+			if text, exact := values.ConvertCharset(nil, v.Bytes(), from, collation.UTF8MB4Binary); exact {
+				return values.OfString(text).WithCharset(collation.UTF8MB4Binary)
+			}
+		}
+	}
+	return s.convertParameter(v, from)
+}
+
 // usingVariables is the Output of EXECUTE ... USING, whose variables receive OUT parameters.
 type usingVariables struct {
 	Output
@@ -305,7 +322,7 @@ func (s *Session) executeNamed(q *ast.Execute, out Output) error {
 		if s.evalSession.Personality.RejectsInvalidValues() { // a string that is no number warns, as any bound one does
 			v = v.WithWarning()
 		}
-		parameters[i] = s.convertParameter(v, t.Collation)
+		parameters[i] = p.variableAsParameter(v, t.Collation)
 	}
 	s.counters.Add(variables.ComStmtExecute, 1)
 	if p.executing {

@@ -151,7 +151,9 @@ func DeriveParameter(s *Session, e *Expression, context disk.Type) {
 	case BytesContext:
 		deriveString(s, e, collation.Binary)
 	case TextContext:
-		deriveString(s, e, s.Collation)
+		if !boundValue(*e).IsUTF8MB4() {
+			deriveString(s, e, s.Collation)
+		}
 	case disk.TypeDate, disk.TypeTime, disk.TypeDateTime:
 		deriveTemporal(s, e, context)
 	case disk.TypeTimestamp:

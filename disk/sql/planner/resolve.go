@@ -533,6 +533,8 @@ func (s *scope) parameterType(v *values.Value) values.Type {
 	text := values.Type{Column: disk.TypeVarString, Length: uint32(len(v.Bytes())), Decimals: values.NotFixedDecimals, Collation: s.Session().Collation, Coercibility: values.CoercibilityCoercible, ASCII: v.IsASCII()}
 	if v.IsBinary() {
 		text.Collation = collation.Binary
+	} else if v.IsUTF8MB4() {
+		text.Collation = collation.ByName("utf8mb4_0900_ai_ci")
 	}
 	return text
 }

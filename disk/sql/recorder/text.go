@@ -227,7 +227,8 @@ func appendNumber(dst []byte, v *values.Value) []byte {
 	return dst
 }
 
-// appendParameter appends the value of a placeholder. A string is in the connection's character set, or binary.
+// appendParameter appends the value of a placeholder. A string is in the connection's character set, unless it is
+// marked as binary or utf8mb4.
 func (r *Recorder) appendParameter(dst []byte, v *values.Value) []byte {
 	switch {
 	case v.IsNull():
@@ -241,6 +242,8 @@ func (r *Recorder) appendParameter(dst []byte, v *values.Value) []byte {
 	own, _ := collation.Lookup(r.variables.Connection)
 	if v.IsBinary() {
 		own, _ = collation.Lookup(collation.Binary)
+	} else if v.IsUTF8MB4() {
+		own, _ = collation.Lookup(collation.UTF8MB4Binary)
 	}
 	ascii := !slices.ContainsFunc(v.Bytes(), func(c byte) bool { return c >= 0x80 })
 	converted := own.Charset != eval.CollationInfo(r.variables.LiteralCollation()).Charset // SET NAMES has run since PREPARE

@@ -130,6 +130,9 @@ func (v Value) WithCharset(charset uint16) Value {
 // IsBinary reports whether the value is a string that WithCharset has marked as binary.
 func (v *Value) IsBinary() bool { return v.Kind == String && v.charset == collation.Binary }
 
+// IsUTF8MB4 reports whether WithCharset has marked a parameter as utf8mb4, whatever the connection's character set.
+func (v *Value) IsUTF8MB4() bool { return v.Kind == String && v.charset == collation.UTF8MB4Binary }
+
 // IsASCII reports whether the value is a string of bytes below 128.
 func (v *Value) IsASCII() bool {
 	return v.Kind == String && IsASCII(v.text)
