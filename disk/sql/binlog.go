@@ -175,6 +175,8 @@ func (l *sessionLog) beginCommand(text []byte, out Output) Output {
 	return &l.held
 }
 
+const semiSyncState = "Waiting for semi-sync ACK from slave"
+
 // endCommand is called when a client's statement has released its locks. It waits for a semi-synchronous slave before
 // the commit is reported to the client.
 func (l *sessionLog) endCommand(err error) error {
@@ -183,7 +185,7 @@ func (l *sessionLog) endCommand(err error) error {
 	if end := l.TakeWritten(); end.File != "" {
 		s.server.master.shared.Log.RotateIfFull()
 		if semiSync := &s.server.master.SemiSync; semiSync.Enabled() {
-			s.setWaitState("Waiting for semi-sync ACK from slave")
+			s.setWaitState(semiSyncState)
 			defer s.setWaitState("")
 			// Both OK and an error would mislead a client, so it is disconnected. A slave thread must learn that it has committed.
 			if !semiSync.Wait(end, s.evalSession.Killed) && s.disconnect != nil && s.client.replicator == nil {

@@ -13,9 +13,14 @@ import (
 func (s *Session) Interrupt() {
 	s.processInfo.Lock()
 	defer s.processInfo.Unlock()
-	if len(s.processInfo.query) > 0 && s.processInfo.kill != nil {
-		close(s.processInfo.kill)
-		s.processInfo.kill = nil
+	s.processInfo.interrupt()
+}
+
+// interrupt kills the running statement, if there is one. The caller has locked p.
+func (p *processInfo) interrupt() {
+	if len(p.query) > 0 && p.kill != nil {
+		close(p.kill)
+		p.kill = nil
 	}
 }
 

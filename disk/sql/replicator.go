@@ -99,6 +99,21 @@ func (r *replicator) Attach(a *applier.Applier) error {
 	return nil
 }
 
+// LockWaitTime implements slave.Session.
+func (r *replicator) LockWaitTime() time.Duration {
+	return r.session.server.locks.WaitTime(&r.session.locks.owner)
+}
+
+// InterruptSemiSync implements slave.Session.
+func (r *replicator) InterruptSemiSync() {
+	p := &r.session.processInfo
+	p.Lock()
+	defer p.Unlock()
+	if p.waitState == semiSyncState {
+		p.interrupt()
+	}
+}
+
 func (r *replicator) RunQuery(q *applier.Statement) error { return r.runLogged(q, nil) }
 
 // runLogged runs a logged statement. Only a restore passes bindings. A lock conflict of the master does not recur here, so

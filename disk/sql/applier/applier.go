@@ -56,6 +56,7 @@ type Applier struct {
 	held    heldEvents
 	payload binlog.PayloadReader
 	outcome outcome
+	ddl     abandonableDDL
 
 	announced bool    // the current group began with a GTID event
 	owned     gtid.ID // the current group's GTID

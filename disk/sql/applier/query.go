@@ -95,6 +95,9 @@ func (a *Applier) runQuery(inspected bool) error {
 	if err != nil {
 		actual = a.host.MySQLError(err)
 	}
+	if a.ddl.end() && actual.Code == errno.QueryInterrupted {
+		return ErrInterrupted
+	}
 	a.outcome.code, a.outcome.done = actual.Code, err == nil || slices.Contains(a.outcome.tolerated, actual.Code)
 	switch {
 	case a.outcome.deferred != nil:
@@ -268,7 +271,11 @@ func (a *Applier) beforeDDL(statement ast.Statement) error {
 		return err
 	}
 	a.ranDDL, a.marked = true, true
-	return a.BeforeWrite(true)
+	err := a.BeforeWrite(true)
+	if err == nil && isAbandonable(statement) && !a.inTransaction && !a.options.AtomicDDL { // in a cluster, other shards may have run it
+		a.ddl.begin()
+	}
+	return err
 }
 
 // isRepeatable reports whether running DDL a second time either changes nothing or fails with one of the errors in

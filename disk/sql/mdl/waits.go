@@ -27,6 +27,16 @@ func (l *Manager) Blockers(h *Owner) (blockers []*Owner) {
 	return blockers
 }
 
+// WaitTime returns for how long an owner's request has been waiting, or 0 if it has none.
+func (l *Manager) WaitTime(h *Owner) time.Duration {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if r, waits := l.requests[h]; waits {
+		return time.Since(r.since)
+	}
+	return 0
+}
+
 // LongestWait returns for how long the oldest request has been waiting.
 func (l *Manager) LongestWait() (longest time.Duration) {
 	l.mu.Lock()

@@ -4,7 +4,9 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"testing"
+	"testing/synctest"
 
 	"github.com/pandabeardb/panda/disk/binlog"
 	"github.com/pandabeardb/panda/disk/binlog/gtid"
@@ -74,4 +76,64 @@ func TestSkipCounterWithGTIDs(t *testing.T) {
 			t.Errorf("%s: rows %s, want %s; %v", c.before, have, c.want, n.status("Last_SQL_Error"))
 		}
 	}
+}
+
+// A client's transaction blocks each statement. None of them may be skipped or applied twice.
+func TestStopWhileDDLWaitsForALock(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		log := newMasterLog(1, 1000)
+		log.logSettings = logSettings(personality.MySQL55, "2", "")
+		log.query("CREATE TABLE t (a INT PRIMARY KEY) ENGINE=InnoDB")
+		log.query("CREATE TABLE u (a INT) ENGINE=InnoDB")
+		statements := []string{
+			"ALTER TABLE t ADD b INT", "CREATE INDEX b ON t (b)", "TRUNCATE t", "CREATE DEFINER=root@localhost TRIGGER g BEFORE INSERT ON t FOR EACH ROW SET NEW.a = 2",
+			"DROP TRIGGER IF EXISTS g", "RENAME TABLE u TO v, t TO u, v TO t", "DROP TABLE IF EXISTS u, t",
+		}
+		ends := []uint64{log.end}
+		for _, statement := range statements {
+			log.query("%s", statement)
+			ends = append(ends, log.end)
+		}
+		n := withBacklog(t, diotest.New(), generatedLog{masterLog: log})
+		n.runTo(ends[0])
+		definitions := func() string {
+			return n.run(`SELECT CONCAT_WS(' ', GROUP_CONCAT(table_name, column_name, column_key), (SELECT COUNT(*) FROM information_schema.triggers))
+				FROM information_schema.columns WHERE table_schema = 'd'`)
+		}
+		for i, statement := range statements {
+			before, logged := definitions(), n.logged()
+			n.run("BEGIN; SELECT * FROM d.t; START SLAVE SQL_THREAD")
+			synctest.Wait()
+			n.slave.Stop(bothThreads)
+			n.run("COMMIT")
+			if n.position() != ends[i] || n.status("Last_SQL_Error") != "" || definitions() != before || n.logged() != logged {
+				t.Fatalf("%s: stopped at %d with %q and the definitions %s", statement, n.position(), n.status("Last_SQL_Error"), definitions())
+			}
+			if n.runTo(ends[i+1]); n.logged() == logged {
+				t.Fatalf("%s was skipped", statement)
+			}
+		}
+	})
+}
+
+func TestStopWhileIrreversibleGroupAwaitsAcknowledgement(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		log := newMasterLog(1, 1000)
+		log.logSettings = logSettings(personality.MySQL55, "2", "")
+		start := log.end
+		log.query("CREATE TABLE plain (a INT) ENGINE=MyISAM")
+		created := log.end
+		log.query("INSERT INTO plain VALUES (1)")
+		n := withBacklog(t, diotest.New(), generatedLog{masterLog: log})
+		n.runTo(start)
+		n.run("SET GLOBAL rpl_semi_sync_master_timeout = 1000000, GLOBAL rpl_semi_sync_master_enabled = 1")
+		for _, end := range []uint64{created, log.end} {
+			n.run("START SLAVE SQL_THREAD")
+			synctest.Wait()
+			n.run("STOP SLAVE")
+			if status := n.run("SHOW STATUS LIKE 'Rpl_semi_sync_master_status'"); n.position() != end || !strings.HasSuffix(status, "ON") { // OFF after the timeout
+				t.Fatalf("stopped at %d instead of %d, with %s", n.position(), end, status)
+			}
+		}
+	})
 }

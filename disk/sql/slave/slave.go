@@ -65,6 +65,10 @@ type Session interface {
 	Forwarder() applier.Forwarder
 	// Interrupt kills the running statement.
 	Interrupt()
+	// LockWaitTime returns for how long the running statement has been waiting for a metadata lock.
+	LockWaitTime() time.Duration
+	// InterruptSemiSync ends a wait for a semi-synchronous slave. The commit succeeds.
+	InterruptSemiSync()
 	Close()
 }
 

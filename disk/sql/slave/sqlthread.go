@@ -33,6 +33,8 @@ const (
 	stopGrace         = time.Minute
 	interruptInterval = 20 * time.Millisecond
 	retryPauseMax     = 5 * time.Second
+	// ddlWaitMax is how long STOP SLAVE lets DDL wait for a lock. A brief wait at its end must not waste a long ALTER TABLE.
+	ddlWaitMax = time.Second
 
 	stateReading  = "Reading event from the relay log"
 	stateDelaying = "Waiting until MASTER_DELAY seconds after master executed event"
@@ -137,13 +139,15 @@ func (t *sqlThread) warnOrderDependent(q *applier.Statement) {
 }
 
 // interruptOnStop waits for a request to stop the thread, and then ends the current group as soon as the group can be
-// rolled back.
+// rolled back. A group that cannot be rolled back continues, but does not wait for clients or slaves if that is avoidable.
 func (t *sqlThread) interruptOnStop(ctx context.Context, session Session, ended <-chan struct{}) {
 	for wake := ctx.Done(); ; wake = nil {
 		var again <-chan time.Time
 		if wake == nil {
 			if again = time.After(interruptInterval); t.applier.Interrupt() {
 				session.Interrupt()
+			} else if session.InterruptSemiSync(); session.LockWaitTime() >= ddlWaitMax {
+				t.applier.AbandonDDL(session.Interrupt)
 			}
 		}
 		select {
