@@ -97,13 +97,13 @@ func (d *Dir) Rebuild(t *disk.Table) (warnings []string, err error) {
 }
 
 // Optimize frees the space of the deleted rows of a closed MyISAM table, which may be partitioned.
-func (d *Dir) Optimize(t *disk.Table) error {
+func (d *Dir) Optimize(t *disk.Table, killed <-chan struct{}) error {
 	if len(t.Partitions) == 0 {
-		return d.myisam.Optimize(t)
+		return d.myisam.Optimize(t, killed)
 	}
 	list, err := d.requirePartitionList(t.Path)
 	for i := 0; i < len(list) && err == nil; i++ {
-		err = d.myisam.Optimize(partitionTable(t, t.Path, &list[i]))
+		err = d.myisam.Optimize(partitionTable(t, t.Path, &list[i]), killed)
 	}
 	return err
 }

@@ -110,7 +110,7 @@ func TestReplaceAndOptimizeNeedThePartitionList(t *testing.T) {
 	if err = errors.Join(err, d.disk.Remove("s/t.par")); err != nil {
 		t.Fatal(err)
 	}
-	requireRefusal(t, d, d.Optimize(table), errNoPartitionList)
+	requireRefusal(t, d, d.Optimize(table, nil), errNoPartitionList)
 	requireRefusal(t, d, d.Replace(table, whole), errNoPartitionList)
 }
 

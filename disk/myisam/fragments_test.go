@@ -32,7 +32,7 @@ func TestFragmentedRows(t *testing.T) {
 	r.data = file.File
 	s.verify()
 
-	must(t, s.engine.Optimize(s.definition))
+	must(t, s.engine.Optimize(s.definition, nil))
 	s.open()
 	if blocks := s.store().header.State.Places; blocks != rows {
 		t.Errorf("after Optimize, %d rows have %d blocks", rows, blocks)

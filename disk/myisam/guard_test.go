@@ -190,7 +190,7 @@ func TestNoMismatchAfterCrash(t *testing.T) {
 			case 0:
 				e.Truncate(definition)
 			case 1:
-				e.Optimize(definition)
+				e.Optimize(definition, nil)
 			case 2:
 				e.Repair(definition)
 			}

@@ -33,7 +33,7 @@ func TestOptimizeInterrupted(t *testing.T) {
 		e, definition := newTable(t, dir)
 		model := fillWithGaps(t, e, definition)
 		before := dataSize(t, dir)
-		err := Open(&renameLimiter{e.disk, renames}, Options{Write: true}).Optimize(definition)
+		err := Open(&renameLimiter{e.disk, renames}, Options{Write: true}).Optimize(definition, nil)
 		if errors.Is(err, errInterrupted) != (renames < 2) || renames == 2 && err != nil {
 			t.Fatalf("%d renames: %v", renames, err)
 		}

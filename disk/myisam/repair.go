@@ -231,7 +231,7 @@ func (n copyCounts) warnings(t *disk.Table) []string {
 // exchange copies a table's rows into new files, which then replace the old ones, unless `accept` returns an error.
 // The data file is replaced first, so that a crash between the two renames can be detected.
 func (e *Engine) exchange(source disk.OpenTable, copied *disk.Table, accept func(copyCounts) error) (n copyCounts, err error) {
-	if n, err = e.copyRows(source, copied); err == nil {
+	if n, err = e.copyRows(source, copied, nil); err == nil {
 		err = accept(n)
 	}
 	if old := source.(*rows); err == nil && old.guard != nil { // the old checksums must not apply to the new data file
@@ -283,8 +283,9 @@ func (e *Engine) renameFiles(from, to string) error {
 }
 
 // Optimize copies the rows of a closed table into new files, if it has deleted or fragmented rows. It keeps the order
-// of the rows and the AUTO_INCREMENT counter. Unlike a repair, it changes nothing if a row is missing.
-func (e *Engine) Optimize(t *disk.Table) error {
+// of the rows and the AUTO_INCREMENT counter. Unlike a repair, it changes nothing if a row is missing, or if `killed` is
+// closed during the copy.
+func (e *Engine) Optimize(t *disk.Table, killed <-chan struct{}) error {
 	if err := e.CheckClosed(t); err != nil {
 		return err
 	}
@@ -297,7 +298,7 @@ func (e *Engine) Optimize(t *disk.Table) error {
 	}
 	copied := *t
 	copied.Path = t.Path + RepairSuffix
-	if err := e.copyTable(t, &copied, h.State.Records); err != nil {
+	if err := e.copyTable(t, &copied, h.State.Records, killed); err != nil {
 		return errors.Join(err, e.Drop(&copied))
 	}
 	if err := e.mark(t.Path+".MYI", h); err != nil { // a crash between the two renames then leads to a repair
@@ -319,7 +320,7 @@ func (e *Engine) isLinked(table string) (bool, error) {
 }
 
 // copyTable copies a table that has the given number of rows.
-func (e *Engine) copyTable(from, to *disk.Table, want int64) error {
+func (e *Engine) copyTable(from, to *disk.Table, want int64, killed <-chan struct{}) error {
 	if err := e.emptyLike(from, to); err != nil {
 		return err
 	}
@@ -327,7 +328,7 @@ func (e *Engine) copyTable(from, to *disk.Table, want int64) error {
 	if err != nil {
 		return err
 	}
-	n, err := e.copyRows(source, to)
+	n, err := e.copyRows(source, to, killed)
 	if err == nil && n.rows != want {
 		err = ErrRowsLost
 	}
@@ -383,7 +384,7 @@ func (e *Engine) makeEmpty(table string, header []byte) error {
 }
 
 // copyRows inserts all readable rows and closes the source table. It skips rows with a duplicate unique key.
-func (e *Engine) copyRows(source disk.OpenTable, to *disk.Table) (n copyCounts, err error) {
+func (e *Engine) copyRows(source disk.OpenTable, to *disk.Table, killed <-chan struct{}) (n copyCounts, err error) {
 	defer source.Close()
 	target, err := e.Open(to)
 	if err != nil {
@@ -397,6 +398,11 @@ func (e *Engine) copyRows(source disk.OpenTable, to *disk.Table) (n copyCounts, 
 	defer c.Close()
 	for {
 		row, err := c.Next()
+		select {
+		case <-killed:
+			err = disk.ErrKilled
+		default:
+		}
 		if err != nil || row == nil {
 			n.rows = o.Count()
 			return n, errors.Join(err, target.Close())

@@ -133,8 +133,9 @@ func (s *Session) Statistics() string {
 // Fields answers COM_FIELD_LIST: it sends a table's columns whose names match a pattern, with their defaults. It sends
 // no rows.
 func (s *Session) Fields(table, like string, out Output) error {
-	defer checkLeaks(s, []byte("COM_FIELD_LIST"))
-	return s.runAsStatement(nil, func() error { return s.listFields(table, like, out) })
+	text := []byte("COM_FIELD_LIST") // without a text, the session would count as idle, and ignore KILL
+	defer checkLeaks(s, text)
+	return s.runAsStatement(text, func() error { return s.listFields(table, like, out) })
 }
 
 func (s *Session) listFields(table, like string, out Output) error {

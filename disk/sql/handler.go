@@ -85,7 +85,7 @@ func (r adminHost) Mend(schema, name string) (warnings []string, err error) {
 	if source, err = r.session.schemaChange().lockForDrop(schema, name); err != nil || source.View != nil {
 		return nil, err
 	}
-	err = r.session.server.tables.Redefine(source, func() (err error) {
+	err = r.session.server.tables.Rewrite(source, func() (err error) {
 		if warnings, err = dir.Mend(source.Table); len(warnings) > 0 {
 			r.noteRepair(schema, name)
 		}
@@ -117,7 +117,7 @@ func (r adminHost) ReclaimSpace(schema, name string) (rewritten bool, err error)
 	if source, err = r.session.lockExclusive(schema, name); err != nil || !mayBeScattered(source) {
 		return false, err
 	}
-	return true, r.session.server.tables.Optimize(source)
+	return true, r.session.server.tables.Optimize(source, r.session.evalSession.Killed)
 }
 
 // mayBeScattered reports whether a MyISAM table has deleted or fragmented rows. It is always true for a

@@ -2,12 +2,14 @@ package sql_test
 
 import (
 	"path/filepath"
+	"strings"
 	"testing"
 	"testing/synctest"
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/datadir"
 	"github.com/pandabeardb/panda/disk/sql"
+	"github.com/pandabeardb/panda/disk/sql/results"
 	"github.com/pandabeardb/panda/disk/sql/sqltest"
 )
 
@@ -86,6 +88,75 @@ func TestInterruptedWaitIsNoDamage(t *testing.T) {
 		killQuery("CHECK TABLE v", failed("v", interrupted))
 		killQuery("CHECKSUM TABLE t", "1317 "+interrupted)
 		killQuery("SELECT column_name FROM information_schema.columns WHERE table_name = 'v'", "1317 "+interrupted)
+
+		listed := make(chan error)
+		go func() { listed <- victim.Fields("t", "", results.Discard{}) }()
+		synctest.Wait()
+		victim.Interrupt()
+		if err := <-listed; err == nil || !strings.Contains(err.Error(), interrupted) {
+			t.Errorf("COM_FIELD_LIST: %v", err)
+		}
+	})
+}
+
+// A slowDirectory pauses before it rewrites a MyISAM table.
+type slowDirectory struct {
+	*datadir.Dir
+	resume chan struct{}
+}
+
+func (d slowDirectory) Optimize(t *disk.Table, killed <-chan struct{}) error {
+	<-d.resume
+	return d.Dir.Optimize(t, killed)
+}
+
+func (d slowDirectory) Rebuild(t *disk.Table) ([]string, error) {
+	<-d.resume
+	return d.Dir.Rebuild(t)
+}
+
+func TestKillDuringARewrite(t *testing.T) {
+	const interrupted = "Query execution was interrupted"
+	synctest.Test(t, func(t *testing.T) {
+		dir, err := datadir.Open(t.TempDir(), datadir.Options{Write: true})
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer dir.Close()
+		slow := slowDirectory{dir, make(chan struct{})}
+		server, err := sql.Open(slow)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer server.Close()
+		var sessions [2]*sql.Session
+		for i := range sessions {
+			if sessions[i], err = connected(server, "root", uint64(i+1)); err != nil {
+				t.Fatal(err)
+			}
+			defer sessions[i].Close()
+		}
+		rewriter, waiter := sessions[0], sessions[1]
+		expectAnswers(t, waiter, "CREATE DATABASE k", "ok", "CREATE TABLE k.t (a INT PRIMARY KEY) ENGINE=MyISAM", "ok",
+			"INSERT INTO k.t VALUES (1), (2), (3)", "ok", "DELETE FROM k.t WHERE a = 1", "ok")
+		for _, c := range [][2]string{{"OPTIMIZE TABLE k.t", interrupted}, {"REPAIR TABLE k.t USE_FRM", "OK"}} {
+			result := make(chan string)
+			go func() { result <- sqltest.Run(rewriter, c[0]) }()
+			synctest.Wait()
+			for _, statement := range []string{"SELECT * FROM k.t", "INSERT INTO k.t VALUES (4)", "DROP TABLE k.t"} {
+				go expectAnswers(t, waiter, statement, "1317 "+interrupted)
+				synctest.Wait()
+				waiter.Interrupt()
+				synctest.Wait()
+				expectAnswers(t, waiter, "SET lock_wait_timeout = 1", "ok", statement, "1205 Lock wait timeout exceeded; try restarting transaction")
+			}
+			rewriter.Interrupt()
+			slow.resume <- struct{}{}
+			if got := <-result; !strings.Contains(got, c[1]) {
+				t.Errorf("%s: %s", c[0], got)
+			}
+			expectAnswers(t, waiter, "SELECT * FROM k.t", "ok 2; 3", "CHECK TABLE k.t", "ok k.t|check|status|OK")
+		}
 	})
 }
 

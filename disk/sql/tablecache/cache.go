@@ -34,7 +34,7 @@ type Cache struct {
 	open       map[string]*planner.Source // by path
 	memory     map[string]*memory.Table   // rows of MEMORY tables, until the server stops
 	redefining map[string]chan struct{}   // by path; the channel is closed when the table's DDL has finished
-	recovering map[string]chan struct{}   // likewise, for the crash recovery of a MyISAM table
+	recovering map[string]chan struct{}   // likewise, for Rewrite and for the crash recovery of a MyISAM table
 }
 
 // New returns an empty cache for a directory. View definitions are parsed with the given options.
@@ -198,7 +198,7 @@ func (t *Cache) Rebuild(schema, name string) (warnings []string, err error) {
 		return nil, err
 	}
 	if r, ok := t.Dir.(tableRebuilder); ok && s.Table != nil {
-		err = t.Redefine(s, func() (err error) {
+		err = t.Rewrite(s, func() (err error) {
 			warnings, err = r.Rebuild(s.Table)
 			return err
 		})
@@ -207,12 +207,12 @@ func (t *Cache) Rebuild(schema, name string) (warnings []string, err error) {
 }
 
 // Optimize frees the space of a MyISAM table's deleted rows. The caller must have exclusive use of the table.
-func (t *Cache) Optimize(s *planner.Source) error {
+func (t *Cache) Optimize(s *planner.Source, killed <-chan struct{}) error {
 	r, ok := t.Dir.(tableRebuilder)
 	if !ok {
 		return nil
 	}
-	return t.Redefine(s, func() error { return r.Optimize(s.Table) })
+	return t.Rewrite(s, func() error { return r.Optimize(s.Table, killed) })
 }
 
 // ViewTables returns the tables in the FROM clause of a view, or nil for a base table.
@@ -277,6 +277,28 @@ func (t *Cache) OpenTables() (all []*planner.Source) {
 // returns.
 func (t *Cache) Redefine(source *planner.Source, do func() error) error {
 	return t.redefine(source.Schema, source.Name, source.Table.Path, do)
+}
+
+// Rewrite is Redefine for a callback that may take long, but leaves the .frm file alone. ResolveName does not wait for
+// it, so statements wait for the table's metadata lock instead, where KILL and lock_wait_timeout apply.
+func (t *Cache) Rewrite(source *planner.Source, do func() error) error {
+	path, done := source.Table.Path, make(chan struct{})
+	t.mu.Lock()
+	if recovered := t.recovering[path]; recovered != nil { // see redefine
+		t.mu.Unlock()
+		<-recovered
+		return t.Rewrite(source, do)
+	}
+	t.recovering[path] = done
+	t.mu.Unlock()
+	defer func() {
+		t.mu.Lock()
+		defer t.mu.Unlock()
+		delete(t.recovering, path)
+		close(done)
+	}()
+	t.Evict(source.Schema, source.Name)
+	return do()
 }
 
 // Discard is Redefine for a callback that removes or replaces all rows.
@@ -513,7 +535,7 @@ func (t *Cache) Close() (err error) {
 // A tableRebuilder is a Directory that can recreate a table's files.
 type tableRebuilder interface {
 	Rebuild(t *disk.Table) (warnings []string, err error)
-	Optimize(t *disk.Table) error
+	Optimize(t *disk.Table, killed <-chan struct{}) error
 	NeedsRecovery(t *disk.Table) bool
 }
 
