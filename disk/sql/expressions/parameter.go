@@ -2,6 +2,7 @@ package expressions
 
 import (
 	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/collation"
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/values"
@@ -43,6 +44,9 @@ func (c *compiler) compileParameter(e *ast.Parameter) (eval.Expression, error) {
 	bound := value.Clone()
 	if bound.Kind == values.String {
 		l := stringLiteral(bound.Bytes(), t.Collation)
+		if value.IsUTF8MB4() { // or a function would read it in the connection's character set
+			l.Value = l.Value.WithCharset(collation.UTF8MB4Binary)
+		}
 		l.IsParameter = !c.session.LiteralsAreParameters
 		return l, nil
 	}

@@ -109,7 +109,7 @@ func TestReplayResolvesOffsetsInTheWritersZone(t *testing.T) {
 func TestReplayKeepsCharactersThatTheConnectionLacks(t *testing.T) {
 	s := start(t, newerFolder(t))
 	must(t, connect(t, s.Server, "test"), `SET NAMES latin1, binlog_format = STATEMENT, @v = _utf8mb4 x'E697A5';
-		CREATE TABLE u (n INT, v VARCHAR(9) CHARSET utf8mb4); PREPARE s FROM 'INSERT INTO u VALUES (1, ?), (2, CONCAT(?, 1))'; EXECUTE s USING @v, @v`)
+		CREATE TABLE u (n INT, v VARCHAR(9) CHARSET utf8mb4); PREPARE s FROM 'INSERT INTO u VALUES (1, ?), (2, CONCAT(?, 1)), (3, LOWER(?))'; EXECUTE s USING @v, @v, @v`)
 	other := start(t, newerFolder(t))
 	must(t, connect(t, other.Server, ""), "DROP DATABASE test")
 	if replayed, err := s.replayInto(t, other.Server); err != nil || replayed != content(t, s.Server) {
