@@ -2,6 +2,7 @@ package values
 
 import (
 	"bytes"
+	"math"
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/jsondoc"
@@ -43,6 +44,8 @@ func (v *Value) isWellFormed() bool {
 	case v.isJSON:
 		doc, err := jsondoc.Open(v.ownedBytes()[len(v.text):])
 		return err == nil && uint64(doc.Size()) == v.bits // JSON would take trailing bytes for a part of the document
+	case v.Kind == String && !v.isEnum:
+		return v.bits <= math.MaxUint16 // the width of a CHAR; see Padded
 	}
 	return true
 }

@@ -31,6 +31,7 @@ func FuzzMessage(f *testing.F) {
 	f.Add([]byte("\x0a\x09\x07\x01\x00\x00"))                                         // 9 fractional digits
 	f.Add([]byte("\x49\x00\x01x\x00\x00"))                                            // JSON without a document
 	f.Add([]byte("\x0f\x00\x00\x00"))                                                 // an unknown kind
+	f.Add([]byte("\x45\x80\x80\x80\x01\x01x\x00\x00"))                                // a CHAR of 2 MB
 	f.Fuzz(func(t *testing.T, message []byte) {
 		var v, sameValue Value
 		var typ, sameType Type
@@ -41,7 +42,9 @@ func FuzzMessage(f *testing.F) {
 		if v.Kind > Time {
 			t.Fatalf("the kind %d is accepted", v.Kind)
 		}
-		v.Text(nil)
+		if padding := len(v.Padded()) - len(v.Text(nil)); padding > 1<<16 {
+			t.Fatalf("%d bytes of padding are accepted", padding)
+		}
 		v.ToDouble()
 		v.RoundToSeconds()
 		if v.IsJSON() {
