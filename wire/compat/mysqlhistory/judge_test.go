@@ -120,7 +120,8 @@ func (c *comparison) judge(steps schedule) (verdict, *play) {
 }
 
 // refusedMidway reports whether the last step has ended a non-atomic statement with tableInUse on MySQL. Panda may
-// continue such a statement, and leave more changes even if it fails later with the same error.
+// continue such a statement, and leave more changes even if it fails later with the same error. Any statement that
+// continues until another error may use up more ids.
 func (c *comparison) refusedMidway(p *play) bool {
 	last := len(p.steps) - 1
 	for session, want := range p.outcomes[0][last] {
@@ -131,7 +132,7 @@ func (c *comparison) refusedMidway(p *play) bool {
 		for p.steps[begun].session != session {
 			begun--
 		}
-		if strings.HasPrefix(p.steps[begun].text, "call") || c.schema.hasTableLocks() {
+		if strings.HasPrefix(p.steps[begun].text, "call") || c.schema.hasTableLocks() || p.outcomes[1][last][session] != tableInUse {
 			return true
 		}
 	}
@@ -567,11 +568,17 @@ func (p *play) runsOf(statement step) (runs []run) {
 	return runs
 }
 
+// generatingInsert matches an insert whose first row has no id, and captures its table.
+var generatingInsert = regexp.MustCompile(`^(?:insert|replace) into (t\d) [^(]*(?:\(id[^)]*\) values )?\(null,`)
+
 // onlyFailedInsertsDiffer reports whether the order of the transactions matters only to INSERT IGNOREs of the other sessions
-// that have failed for a missing parent row. Such a statement is rolled back, and is not logged.
+// that have failed for a missing parent row. Such a statement is rolled back, and is not logged. Other failed inserts count
+// too if the session generates an id in their table, because it might have got an id that they name.
 func (c *comparison) onlyFailedInsertsDiffer(steps schedule, p *play, session int) bool {
+	generates := generatingInsert.FindStringSubmatch(steps[len(steps)-1].text)
 	rest := slices.DeleteFunc(slices.Clone(steps), func(s step) bool {
-		return s.session != session && strings.HasPrefix(s.text, "insert ignore") && !slices.ContainsFunc(p.runsOf(s), func(r run) bool { return r.result != noParent })
+		mayDiffer := strings.HasPrefix(s.text, "insert ignore") || generates != nil && strings.HasPrefix(s.text, "insert into "+generates[1])
+		return s.session != session && mayDiffer && !slices.ContainsFunc(p.runsOf(s), func(r run) bool { return r.result != noParent })
 	})
 	return len(rest) < len(steps) && c.commute(c.replayBothOrders(rest, session))
 }

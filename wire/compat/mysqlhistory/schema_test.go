@@ -45,7 +45,7 @@ type generator struct {
 	mysql8       bool // use the features of mysql8_test.go
 	compared     bool // the results must equal MySQL's, so the statements avoid its faults
 	mixesEngines bool // some tables are not transactional
-	// selectsCall lets plain SELECTs and the expressions of procedures call functions. With statement-based logging,
+	// selectsCall lets plain SELECTs, SET and the expressions of procedures call functions. With statement-based logging,
 	// MySQL 5.5 takes locks for a function's reads even if the function writes nothing. Later versions have corrected that.
 	selectsCall bool
 }

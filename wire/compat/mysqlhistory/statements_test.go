@@ -405,6 +405,9 @@ func (g *generator) statement(focus []*table) string {
 	case n < 5:
 		return g.query(in)
 	case n < 6:
+		if g.compared && !g.selectsCall {
+			in.functions = 0
+		}
 		return pick(g, "do @x := "+g.subquery(scope{readable: in.readable}), "set @x = "+g.subquery(in), "set @x = "+g.integer(in)) + "; select @x" // MySQL 5.5's DO hides a function's error
 	case n < 8:
 		return fmt.Sprintf("call p%d(%s)", g.IntN(routineCount), g.key())
