@@ -248,7 +248,8 @@ func padZerofill(dst []byte, start int, t *Type) []byte {
 	if t == nil || !t.Zerofill {
 		return dst
 	}
-	for missing := int(t.Length) - (len(dst) - start); missing > 0; missing-- {
+	const widthMax = 1024 // more than any column has; the type may come from a damaged message
+	for missing := min(int(t.Length), widthMax) - (len(dst) - start); missing > 0; missing-- {
 		dst = append(dst, 0)
 		copy(dst[start+1:], dst[start:])
 		dst[start] = '0'

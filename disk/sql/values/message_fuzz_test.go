@@ -32,6 +32,7 @@ func FuzzMessage(f *testing.F) {
 	f.Add([]byte("\x49\x00\x01x\x00\x00"))                                            // JSON without a document
 	f.Add([]byte("\x0f\x00\x00\x00"))                                                 // an unknown kind
 	f.Add([]byte("\x45\x80\x80\x80\x01\x01x\x00\x00"))                                // a CHAR of 2 MB
+	f.Add((&Type{Length: 1 << 17, Zerofill: true}).AppendMessage(new(OfInt(1)).AppendMessage(nil)))
 	f.Fuzz(func(t *testing.T, message []byte) {
 		var v, sameValue Value
 		var typ, sameType Type
@@ -52,6 +53,9 @@ func FuzzMessage(f *testing.F) {
 		}
 		if typ.ReadMessage(&in); in.Err() != nil {
 			typ = Type{}
+		}
+		if v.Kind == Int && len(AppendText(nil, &v, &typ)) > 1<<16 {
+			t.Fatalf("%+v is padded to its type's length, %d", v, typ.Length)
 		}
 		clone := v.Clone()
 		encoded := typ.AppendMessage(clone.AppendMessage(nil))
