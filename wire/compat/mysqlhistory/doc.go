@@ -18,8 +18,8 @@
 // statements in their order of completion, without waits. That order is then compared with MySQL, too. The steps after a
 // difference are played on new tables.
 //
-// A wait is also unnecessary if the order matters only to generated ids, or to reads that take no locks in MySQL either.
-// TestNeedlessWaits checks the limits of that rule.
+// A wait is also unnecessary if the order matters only to generated ids, to inserts that were rolled back, or to reads
+// that take no locks in MySQL either. TestNeedlessWaits checks the limits of that rule.
 //
 // A snapshot may begin at another step, and a waiter below REPEATABLE READ may see a commit that it has waited for, if a
 // replay on MySQL then gives panda's results. A deadlock's victim may use up other ids.

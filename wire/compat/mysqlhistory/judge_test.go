@@ -91,7 +91,7 @@ func (c *comparison) judge(steps schedule) (verdict, *play) {
 		if excuse == same {
 			excuse = p.openOutcome(c.stages[0], s)
 		}
-		if want, have = p.add(c.stages, s); !want.equals(have) || c.refusedMidway(p) || excuse != same && c.stages[0].busyCount() == 0 {
+		if want, have = p.add(c.stages, s); !want.equals(have) || c.refusedMidway(p) || failedLater(want, have) || excuse != same && c.stages[0].busyCount() == 0 {
 			break
 		}
 	}
@@ -119,9 +119,15 @@ func (c *comparison) judge(steps schedule) (verdict, *play) {
 	return v, p
 }
 
+// failedLater reports whether MySQL has refused a statement with tableInUse that panda has continued until another error.
+// Panda may have used up more ids, so the play ends there, with the comparison of its tables.
+func failedLater(want, have outcome) bool {
+	session := slices.Index(want[:], tableInUse)
+	return session >= 0 && have[session] != tableInUse
+}
+
 // refusedMidway reports whether the last step has ended a non-atomic statement with tableInUse on MySQL. Panda may
-// continue such a statement, and leave more changes even if it fails later with the same error. Any statement that
-// continues until another error may use up more ids.
+// continue such a statement, and leave more changes even if it fails later with the same error.
 func (c *comparison) refusedMidway(p *play) bool {
 	last := len(p.steps) - 1
 	for session, want := range p.outcomes[0][last] {
@@ -132,7 +138,7 @@ func (c *comparison) refusedMidway(p *play) bool {
 		for p.steps[begun].session != session {
 			begun--
 		}
-		if strings.HasPrefix(p.steps[begun].text, "call") || c.schema.hasTableLocks() || p.outcomes[1][last][session] != tableInUse {
+		if strings.HasPrefix(p.steps[begun].text, "call") || c.schema.hasTableLocks() {
 			return true
 		}
 	}
@@ -568,16 +574,25 @@ func (p *play) runsOf(statement step) (runs []run) {
 	return runs
 }
 
-// generatingInsert matches an insert whose first row has no id, and captures its table.
-var generatingInsert = regexp.MustCompile(`^(?:insert|replace) into (t\d) [^(]*(?:\(id[^)]*\) values )?\(null,`)
+// generatingInsert and namingInsert match an insert with a row without and with an id, and capture its table.
+var (
+	generatingInsert = regexp.MustCompile(`^(?:insert|insert ignore|replace) into (t\d) .*(values \(|\), \(|select )null,`)
+	namingInsert     = regexp.MustCompile(`^insert into (t\d) .*(values|\),) \(\d+,`)
+)
 
 // onlyFailedInsertsDiffer reports whether the order of the transactions matters only to INSERT IGNOREs of the other sessions
 // that have failed for a missing parent row. Such a statement is rolled back, and is not logged. Other failed inserts count
 // too if the session generates an id in their table, because it might have got an id that they name.
 func (c *comparison) onlyFailedInsertsDiffer(steps schedule, p *play, session int) bool {
-	generates := generatingInsert.FindStringSubmatch(steps[len(steps)-1].text)
+	var generates []string
+	for _, s := range steps {
+		if s.session == session {
+			generates = generatingInsert.FindStringSubmatch(s.text)
+		}
+	}
 	rest := slices.DeleteFunc(slices.Clone(steps), func(s step) bool {
-		mayDiffer := strings.HasPrefix(s.text, "insert ignore") || generates != nil && strings.HasPrefix(s.text, "insert into "+generates[1])
+		names := namingInsert.FindStringSubmatch(s.text)
+		mayDiffer := strings.HasPrefix(s.text, "insert ignore") || generates != nil && names != nil && names[1] == generates[1]
 		return s.session != session && mayDiffer && !slices.ContainsFunc(p.runsOf(s), func(r run) bool { return r.result != noParent })
 	})
 	return len(rest) < len(steps) && c.commute(c.replayBothOrders(rest, session))

@@ -151,6 +151,12 @@ func (c *comparison) checkFailedInserts(t *testing.T) {
 			t.Errorf("%v with %q: excused: %t, want %t", steps, test.results, have, test.excused)
 		}
 	}
+	for ids, excused := range map[[2]string]bool{{"51", "null"}: true, {"null", "null"}: false, {"51", "51"}: false} {
+		steps := schedule{{0, "begin"}, {0, "insert into t1 values (" + ids[0] + ", 0, 60, 0, 0)"}, {1, "insert into t1 values (" + ids[1] + ", 0, 60, 0, 0)"}}
+		if have := c.onlyFailedInsertsDiffer(steps, record(steps, outcome{"ok 0"}, outcome{noParent}, outcome{1: waits}), 1); have != excused {
+			t.Errorf("%v: excused: %t, want %t", steps, have, excused)
+		}
+	}
 }
 
 func TestWaitsForNothing(t *testing.T) {
