@@ -9,6 +9,7 @@ import (
 
 	"github.com/pandabeardb/panda/cluster/route"
 	"github.com/pandabeardb/panda/cluster/topology"
+	"github.com/pandabeardb/panda/internal/testenv"
 )
 
 // After an outage of all nodes, the state lists replicas that may be gone. No other replica may be dropped until the
@@ -30,6 +31,7 @@ func TestUnregisteredVoterDropsNoReplica(t *testing.T) {
 	if err != nil {
 		t.Error(err)
 	}
+	testenv.Await(t, "the published state", n.IsUnregistered)
 	for _, name := range []string{"drain", "leave", "copies"} {
 		if _, err := voterHandlers[name](n.Node, t.Context(), json.RawMessage("2")); !errors.Is(err, errUnregistered) {
 			t.Errorf("%s: %v", name, err)

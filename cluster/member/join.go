@@ -88,6 +88,11 @@ func (n *Node) enter(self *identity, first, known *topology.State) error {
 	for ; n.formerLast > 0 && n.config.Left != nil; n.formerLast-- { // links are kept by node ID, which every cluster counts from 1
 		n.config.Left(n.formerLast)
 	}
+	if known != nil { // a node that is killed now has no Raft log yet, and could not find its cluster again
+		if err := writeState(n.config.Dir, known); err != nil {
+			return err
+		}
+	}
 	self.starts = startList{n.generation}
 	if err := n.start(self, first, known); err != nil {
 		return err

@@ -202,6 +202,10 @@ func (n *Node) start(self *identity, first, known *topology.State) error {
 	n.log.Store(l)
 	n.publish(l.State())
 	s := n.State()
+	if len(s.Keys) == 0 {
+		return errors.Join(Refusal{fmt.Errorf("%s is missing or unreadable, so node %d cannot find its cluster. Put that file back, or empty its directory and join again",
+			filepath.Join(n.config.Dir, stateFile), self.ID)}, l.Close())
+	}
 	n.initial.Store(&initialState{s, time.Now()})
 	g, err := gossip.Open(gossip.Config{
 		ID: int(self.ID), Cluster: s.Cluster, Keys: s.Keys, State: n.gossipState(), Address: controlAddress(n.config.Address),
@@ -468,11 +472,15 @@ func readState(dir string) (*topology.State, error) {
 
 // saveState writes a new state to disk and installs its gossip keys.
 func (n *Node) saveState(g *gossip.Gossip, s *topology.State) error {
+	return errors.Join(writeState(n.config.Dir, s), g.SetKeys(s.Keys))
+}
+
+func writeState(dir string, s *topology.State) error {
 	b, err := s.MarshalBinary()
-	if err == nil {
-		err = durable.WriteFile(filepath.Join(n.config.Dir, stateFile), b, 0o600)
+	if err != nil {
+		return err
 	}
-	return errors.Join(err, g.SetKeys(s.Keys))
+	return durable.WriteFile(filepath.Join(dir, stateFile), b, 0o600)
 }
 
 // fetchState fetches the state from a node that knows a newer epoch, unless the Raft log will deliver that state.

@@ -97,6 +97,26 @@ func wantRefusal(t *testing.T, c Config, text string) {
 	}
 }
 
+func TestNodeRestartsRightAfterItsJoin(t *testing.T) {
+	first, n := formCluster(t, 1, false)[0], openNode(t, configOf(t))
+	close(n.stop) // the background work, which would store the state soon
+	n.running.Wait()
+	n.stop = make(chan struct{})
+	token, err := first.Token(t.Context())
+	if err == nil {
+		err = n.Join(t.Context(), first.config.Address, token)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	n.close(t)
+	os.Remove(filepath.Join(n.config.Dir, logFile)) // it may be empty after a kill
+	stateless := copyOf(t, n)
+	os.Remove(filepath.Join(stateless.Dir, stateFile))
+	wantRefusal(t, stateless, "cannot find its cluster")
+	awaitRegistration(t, openNode(t, n.config), first)
+}
+
 func TestCopiesOfADirectoryAreRefused(t *testing.T) {
 	nodes := formCluster(t, 2, true)
 	nodes[1].close(t)
