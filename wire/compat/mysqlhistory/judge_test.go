@@ -122,8 +122,7 @@ func (c *comparison) judge(steps schedule) (verdict, *play) {
 // failedLater reports whether MySQL has refused a statement with tableInUse that panda has continued until another error.
 // Panda may have used up more ids, so the play ends there, with the comparison of its tables.
 func failedLater(want, have outcome) bool {
-	session := slices.Index(want[:], tableInUse)
-	return session >= 0 && have[session] != tableInUse
+	return !slices.EqualFunc(want[:], have[:], func(w, h string) bool { return w != tableInUse || h == tableInUse })
 }
 
 // refusedMidway reports whether the last step has ended a non-atomic statement with tableInUse on MySQL. Panda may
