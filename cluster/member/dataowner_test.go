@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net"
 	"slices"
+	"sync"
 	"testing"
 
 	"github.com/pandabeardb/panda/cluster/route"
@@ -23,6 +24,8 @@ func TestUnregisteredVoterDropsNoReplica(t *testing.T) {
 	defer links.Close()
 	n := nodes[0]
 	n.membership.Lock() // delays the registration
+	unlock := sync.OnceFunc(n.membership.Unlock)
+	defer unlock()
 	_, err = n.update(t.Context(), func(s *topology.State) error {
 		m := s.Member(n.Self())
 		m.Generation, m.Keeps = m.Generation-1, true
@@ -40,7 +43,7 @@ func TestUnregisteredVoterDropsNoReplica(t *testing.T) {
 	if err := n.ReportStale(t.Context(), &topology.Copy{From: 1, To: 2}); !errors.Is(err, errUnregistered) {
 		t.Errorf("ReportStale: %v", err)
 	}
-	n.membership.Unlock()
+	unlock()
 	if err := n.SetCopies(t.Context(), 2); err != nil {
 		t.Errorf("the command did not wait for the registration: %v", err)
 	}

@@ -203,8 +203,7 @@ func (n *Node) start(self *identity, first, known *topology.State) error {
 	n.publish(l.State())
 	s := n.State()
 	if len(s.Keys) == 0 {
-		return errors.Join(Refusal{fmt.Errorf("%s is missing or unreadable, so node %d cannot find its cluster. Put that file back, or empty its directory and join again",
-			filepath.Join(n.config.Dir, stateFile), self.ID)}, l.Close())
+		return errors.Join(whyNoState(n.config.Dir), l.Close())
 	}
 	n.initial.Store(&initialState{s, time.Now()})
 	g, err := gossip.Open(gossip.Config{
@@ -468,6 +467,15 @@ func readState(dir string) (*topology.State, error) {
 		return nil, fmt.Errorf("%s: %w", name, err)
 	}
 	return s, nil
+}
+
+// whyNoState returns the error for a member that has neither a stored state nor one in its Raft log.
+func whyNoState(dir string) error {
+	name := filepath.Join(dir, stateFile)
+	if _, err := os.ReadFile(name); err != nil && !errors.Is(err, os.ErrNotExist) {
+		return err
+	}
+	return Refusal{fmt.Errorf("%s is missing, so this node cannot find its cluster. Put that file back, or empty %s and join again", name, dir)}
 }
 
 // saveState writes a new state to disk and installs its gossip keys.
