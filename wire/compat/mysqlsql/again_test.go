@@ -35,7 +35,7 @@ func TestPlanReuse(t *testing.T) {
 		a, b := ours.ask(t, "/**/"+text, ""), ours.ask(t, again, "")
 		a.warnings, b.warnings = sorted(a.warnings), sorted(b.warnings) // other values may make the planner choose another index
 		kind, want, have := a.apart(&b, strings.Contains(text, " order by 1"))
-		if kind == "" {
+		if kind == "" || kind == "order" { // without ORDER BY, another index may return the rows in another order
 			return true
 		}
 		t.Errorf("%s of %s\n\twant %s\n\thave %s", kind, text, want, have)
