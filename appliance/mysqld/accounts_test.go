@@ -193,6 +193,20 @@ func TestSelectedDatabaseIsConverted(t *testing.T) {
 	sendAll(t, c, comInitDB+"\xe9", comReset, insert)
 }
 
+func TestUserNameIsConverted(t *testing.T) {
+	s := start(t)
+	s.expect("root", "SET NAMES utf8; CREATE TABLE d.seen (name VARBINARY(40)); GRANT INSERT ON d.* TO 'zoé'@'%'", "")
+	const note = comQuery + "INSERT d.seen VALUES (CURRENT_USER())"
+	sendAll(t, s.logIn(client.Options{User: "zo\xe9"}, 0), note, comReset, note)
+	sendAll(t, s.logIn(client.Options{User: "zoé"}, 0), note)
+	s.logIn(client.Options{User: "zo\xe8"}, 1045)
+
+	c := s.logIn(client.Options{User: "root"}, 0)
+	send(t, c, comChangeUser+"zo\xe9\x00\x00\x00", 0)
+	sendAll(t, c, note)
+	s.expect("root", "SELECT COUNT(*) FROM d.seen WHERE name = X'7A6FC3A94025'", "4")
+}
+
 // As in MySQL, CLIENT_IGNORE_SPACE applies after a login and a change of user, but not after a reset.
 func TestIgnoreSpaceFlag(t *testing.T) {
 	s := start(t)

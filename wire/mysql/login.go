@@ -7,11 +7,14 @@ import (
 	"encoding/binary"
 	"strings"
 	"time"
+	"unicode/utf8"
 
+	"github.com/pandabeardb/panda/disk/collation"
 	"github.com/pandabeardb/panda/disk/sql"
 	"github.com/pandabeardb/panda/disk/sql/accounts"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/results"
+	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
 const (
@@ -165,7 +168,21 @@ func (c *conn) parseLogin(p []byte) (who credentials, ok bool) {
 	if c.capabilities.has(capPluginAuth) {
 		who.plugin, _, _ = terminated(p)
 	}
+	who.convertUser()
 	return who, true
+}
+
+// convertUser converts the user name from the client's character set to UTF-8, in which accounts are stored. A name that is
+// valid UTF-8 stays as it is, because some clients declare UTF-8 only after their login.
+func (who *credentials) convertUser() {
+	if utf8.ValidString(who.user) {
+		return
+	}
+	if _, known := collation.Lookup(who.collation); known {
+		if name, exact := values.ConvertCharset(nil, []byte(who.user), who.collation, collation.DefaultOf("utf8")); exact {
+			who.user = string(name)
+		}
+	}
 }
 
 // The function `terminated` reads a string that ends with a NUL byte or at the end of the packet.
@@ -350,6 +367,7 @@ func (c *conn) changeUser(p []byte) error {
 	if len(p) >= 2 {
 		who.collation, p = binary.LittleEndian.Uint16(p), p[2:]
 	}
+	who.convertUser()
 	who.token = bytes.Clone(who.token)
 	who.plugin, _, _ = terminated(p)
 	if c.greeting.SHA2 {
