@@ -206,8 +206,7 @@ func (s *Server) Connect(c *Client, hangUp func()) (*Session, error) {
 	session.calls.warn = session.evalSession.Warn
 	session.evalSession.CurrentRole = func() string { return session.securityContext().CurrentRole() }
 	session.syncEvalSession()
-	session.locks.counters, session.locks.owner.AbortsOnDeadlock = session.counters, !c.worksForServer()
-	session.locks.owner.Queues = !c.worksForServer()
+	session.locks.counters, session.locks.owner.IsClient = session.counters, !c.worksForServer()
 	if s.Personality().FavorsDDL() && !c.worksForServer() {
 		session.locks.favorsDDL, session.locks.owner.IsInRowLockCycle = true, func() bool { return s.isInRowLockCycle(c.ID) }
 	}

@@ -97,7 +97,7 @@ func (a atomicPart) isRunning() bool {
 // endIfAborted rolls back and ends the transaction after an error such as a deadlock. MySQL 5.5 stays within BEGIN.
 func (s tableLocking) endIfAborted(err error) {
 	l, t := &s.session.locks, s.session.txn
-	if err == nil || !l.owner.AbortsOnDeadlock || s.session.calls.inSubStatement() || !t.IsAbortedBy(err) {
+	if err == nil || !l.owner.IsClient || s.session.calls.inSubStatement() || !t.IsAbortedBy(err) {
 		return
 	}
 	if t.EndAfter(err, !l.favorsDDL); l.lockedTables == nil && !t.IsPrepared() { // or the winner would still wait

@@ -15,7 +15,7 @@
 //
 //  1. A pending Exclusive request blocks new shared requests, but while it must still wait, only from owners that hold no
 //     transaction lock yet. A pending SharedNoWrite request or global read lock likewise blocks new writers.
-//     With Queues, the other owners wait too, for a limited time (fairness.go).
+//     Clients (Owner.IsClient) that hold such locks wait too, for a limited time (fairness.go).
 //  2. Deadlock detection follows the wait-for graph. The request that closes a cycle fails, unless another request in the
 //     cycle has a lower weight. Cycles through row locks are found by polling (waits.go).
 //  3. A Fence owner keeps a replica's readers out of a table, and is invisible to all other owners.

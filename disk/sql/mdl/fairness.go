@@ -24,7 +24,7 @@ func weightOf(h *Owner, key string, mode Mode) weight {
 	switch {
 	case h.Yields:
 		return light
-	case h.Queues && mode >= Upgradable && guardsDefinition(key):
+	case h.IsClient && mode >= Upgradable && guardsDefinition(key):
 		return heavy
 	}
 	return ordinary
@@ -34,7 +34,7 @@ func guardsDefinition(key string) bool {
 	return key != GlobalKey && !strings.HasPrefix(key, DataPrefix)
 }
 
-func (l *Manager) isPatient(h *Owner) bool { return h.Queues && !l.requests[h].overtakes }
+func (l *Manager) isPatient(h *Owner) bool { return h.IsClient && !l.requests[h].overtakes }
 
 // wouldObstruct reports whether a lock would be a new obstacle for a queued request of another owner.
 func (l *Manager) wouldObstruct(h *Owner, key string, mode Mode, other *Owner, want request) bool {
@@ -87,7 +87,7 @@ func (l *Manager) queuesBehindDataWriter(h *Owner, key string) bool {
 func (l *Manager) queuesBehindGlobalRead(h *Owner) bool {
 	for _, want := range l.requests {
 		if want.table == GlobalKey && want.mode == ReadOnly {
-			return h.Queues && h.private.tickets == 0 || l.isPatient(h) && l.hasOnlyRead(h)
+			return h.IsClient && h.private.tickets == 0 || l.isPatient(h) && l.hasOnlyRead(h)
 		}
 	}
 	return false

@@ -16,7 +16,7 @@ func start(request func() error) chan error {
 }
 
 func ask(l *Manager, h *Owner, key string, mode Mode) chan error {
-	h.Queues = true
+	h.IsClient = true
 	return start(func() error { return l.Acquire(h, key, mode, &h.TransactionLocks) })
 }
 
@@ -112,7 +112,7 @@ func TestOverlappingHoldersStarveNobody(t *testing.T) {
 			l := New()
 			begin := func(mode Mode) (*Owner, chan error) {
 				h := holder()
-				h.Queues = true
+				h.IsClient = true
 				first, list := "other", &h.TransactionLocks
 				if h.Yields = c.key == DataPrefix+"t"; h.Yields {
 					first, list = DataPrefix+"other", &h.DataLocks

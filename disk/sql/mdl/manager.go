@@ -59,16 +59,16 @@ type Owner struct {
 	// The locks of a Fence owner conflict only with those of Fenced owners. A waiting Fence request blocks all new
 	// requests of Fenced owners.
 	Fence, Fenced bool
-	// Queues means that the owner lets waiting requests go first, even if it holds other locks (fairness.go). It must not
-	// be set for a session that works on behalf of another one, because those requests may be waiting for that other session.
-	// The DDL of such an owner is the last choice for a deadlock's victim.
-	Queues bool
+	// IsClient marks a client's session, as opposed to one that works for the server or for another session. It has three effects:
+	//   - The owner lets waiting requests go first, even if it holds other locks (fairness.go). A session that works on behalf
+	//     of another one must not, because those requests may be waiting for that other session.
+	//   - Its DDL is the last choice for a deadlock's victim.
+	//   - A deadlock rolls back its whole transaction, as in MySQL since 5.5.34, so its request fails with disk.ErrDeadlock.
+	//     Other owners get error 1213, and handle it themselves.
+	IsClient bool
 	// SkipsQueue means that the owner's shared requests for tables wait only for granted locks. It is for a session that works
 	// on behalf of another one that holds the lock, because a queued request is waiting for that other session.
 	SkipsQueue bool
-	// AbortsOnDeadlock means that a deadlock rolls back the owner's whole transaction, as in MySQL since 5.5.34. Its request
-	// then fails with disk.ErrDeadlock. The server's own sessions get error 1213, and handle it themselves.
-	AbortsOnDeadlock bool
 	// IsInRowLockCycle, which may be nil, reports whether the owner's wait is part of a cycle through row locks. It is called
 	// at intervals during the wait, without Manager.mu.
 	IsInRowLockCycle func() bool
@@ -79,7 +79,7 @@ type Owner struct {
 }
 
 func (h *Owner) deadlockError() error {
-	if h.AbortsOnDeadlock {
+	if h.IsClient {
 		return disk.ErrDeadlock
 	}
 	return errno.New(errno.LockDeadlock)
@@ -230,7 +230,7 @@ func (l *Manager) waitUntilGrantable(h *Owner, table string, mode Mode) error {
 			l.requestCount++
 			l.requests[h] = request{table: table, mode: mode, sequence: l.requestCount, weight: weightOf(h, table, mode), since: time.Now()}
 			defer l.endWait(h)
-			if h.Queues {
+			if h.IsClient {
 				defer l.limitPatience(h).Stop()
 			}
 			if h.IsInRowLockCycle != nil && len(h.TransactionLocks) > 0 && l.requests[h].weight < heavy {

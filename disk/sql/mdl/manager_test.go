@@ -77,8 +77,8 @@ func TestWritersQueueBehindGlobalRead(t *testing.T) {
 	for l.WaitState(backup) == "" {
 		runtime.Gosched()
 	}
-	for _, c := range []struct{ queues, inTransaction, waits bool }{{true, false, true}, {true, true, false}, {false, false, false}} {
-		h := &Owner{Queues: c.queues, WaitLimit: func() (time.Duration, <-chan struct{}) { return 0, nil }}
+	for _, c := range []struct{ isClient, inTransaction, waits bool }{{true, false, true}, {true, true, false}, {false, false, false}} {
+		h := &Owner{IsClient: c.isClient, WaitLimit: func() (time.Duration, <-chan struct{}) { return 0, nil }}
 		if l.Register(h); c.inTransaction {
 			if err := l.Acquire(h, "t", SharedWrite, &h.TransactionLocks); err != nil {
 				t.Fatal(err)
