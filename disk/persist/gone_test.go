@@ -69,15 +69,7 @@ func TestKeyRemovedBeforeItsTouchDoesNotReturn(t *testing.T) {
 	nowMS := int64(testNowMS)
 	c.NowMS = func() int64 { return nowMS }
 	start := func(limit int64) *rig {
-		store, err := slab.New(slab.Config{LimitBytes: limit, Shards: 16, Loops: 2, Evict: true, Seed: 1, StartMS: nowMS})
-		if err != nil {
-			t.Fatal(err)
-		}
-		r := &rig{t: t, store: store}
-		if r.k, err = Open(c, store); err != nil {
-			t.Fatal(err)
-		}
-		return r
+		return openWithStore(t, c, slab.Config{LimitBytes: limit, Shards: 16, Loops: 2, Evict: true, Seed: 1, StartMS: nowMS})
 	}
 	r := start(96 << 20)
 	for i := range 10_000 { // 50 MB, twice as much as the next recovery may use

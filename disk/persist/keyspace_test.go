@@ -442,15 +442,7 @@ func TestLargeGroup(t *testing.T) {
 
 // bigRig is like open, with a store of 64 MB.
 func bigRig(t *testing.T, c Config) *rig {
-	s, err := slab.New(slab.Config{LimitBytes: 64 << 20, Shards: 16, Loops: 2, Seed: 1, StartMS: testNowMS})
-	if err != nil {
-		t.Fatal(err)
-	}
-	r := &rig{t: t, store: s}
-	if r.k, err = Open(c, s); err != nil {
-		t.Fatal(err)
-	}
-	return r
+	return openWithStore(t, c, slab.Config{LimitBytes: 64 << 20, Shards: 16, Loops: 2, Seed: 1, StartMS: testNowMS})
 }
 
 // A consumer that needs all changes immediately receives them from the log's writer.

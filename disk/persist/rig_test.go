@@ -45,6 +45,20 @@ func open(t testing.TB, c Config) *rig {
 	return r
 }
 
+// openWithStore is like open, for a store with other settings.
+func openWithStore(t testing.TB, c Config, settings slab.Config) *rig {
+	t.Helper()
+	store, err := slab.New(settings)
+	if err != nil {
+		t.Fatal(err)
+	}
+	r := &rig{t: t, store: store}
+	if r.k, err = Open(c, store); err != nil {
+		t.Fatal(err)
+	}
+	return r
+}
+
 func tryOpen(t testing.TB, c Config) (*rig, error) {
 	t.Helper()
 	r := &rig{t: t, store: newStore(t)}

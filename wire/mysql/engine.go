@@ -31,7 +31,7 @@ type ShardedEngine interface {
 // A LoginKeeper is a Session that passes its sql.LoginState to the connection's next session.
 type LoginKeeper interface{ LoginState() sql.LoginState }
 
-// A Pinger is a Session that is told of COM_PING, and can report that it is no longer usable.
+// A Pinger is a Session that handles COM_PING, and can report that it is no longer usable.
 type Pinger interface{ Ping() error }
 
 // A Greeting holds the server's side of the handshake.

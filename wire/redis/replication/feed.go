@@ -90,8 +90,8 @@ func NewFeed(stream *effects.Stream, databases func() []uint16, queueBytesMax in
 // Close stops following the store's changes.
 func (f *Feed) Close() { f.stream.Detach(f.queue) }
 
-// CloseGroup is like Stream.FlushSoon. If scripts or transactions hold the group open, it also starts a goroutine that
-// waits for them, because on a busy server the next attempt would meet other ones. Any goroutine may call it.
+// CloseGroup is like Stream.FlushEventually, but wakes the feed's session after the wait. Each feed has its own goroutine
+// for that, because the stream's goroutine may already be waiting for another caller. Any goroutine may call CloseGroup.
 func (f *Feed) CloseGroup() bool {
 	if f.stream.FlushSoon() {
 		return true
