@@ -76,6 +76,22 @@ func (i *identity) write(dir string) error {
 	return durable.WriteFile(filepath.Join(dir, identityFile), b, 0o600)
 }
 
+// removeMembership durably removes a membership's files. The other files stay until the identity is certainly gone,
+// because a node that restarted with only its identity would vote without its log, or refuse to start.
+func removeMembership(dir string) error {
+	for _, names := range [][]string{{identityFile}, {logFile, stateFile, startsFile, aloneFile}} {
+		for _, name := range names {
+			if err := os.Remove(filepath.Join(dir, name)); err != nil && !errors.Is(err, os.ErrNotExist) {
+				return err
+			}
+		}
+		if err := durable.SyncDir(dir); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // newAuthority creates the cluster's certificate authority.
 func newAuthority() (certificate, key []byte, err error) {
 	public, private, err := ed25519.GenerateKey(rand.Reader)

@@ -80,10 +80,8 @@ func (i *identity) certify(public ed25519.PublicKey, private ed25519.PrivateKey,
 
 // enter starts a membership and records it on disk. It removes the files of any earlier membership.
 func (n *Node) enter(self *identity, first, known *topology.State) error {
-	for _, name := range []string{logFile, stateFile, aloneFile} {
-		if err := os.Remove(filepath.Join(n.config.Dir, name)); err != nil && !errors.Is(err, os.ErrNotExist) {
-			return err
-		}
+	if err := removeMembership(n.config.Dir); err != nil {
+		return err
 	}
 	for ; n.formerLast > 0 && n.config.Left != nil; n.formerLast-- { // links are kept by node ID, which every cluster counts from 1
 		n.config.Left(n.formerLast)

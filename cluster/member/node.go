@@ -446,11 +446,7 @@ func (n *Node) exit() {
 		n.changed(n.State())()
 	}
 	n.stateMu.Unlock()
-	for _, name := range []string{identityFile, logFile, stateFile} {
-		err = errors.Join(err, os.Remove(filepath.Join(n.config.Dir, name)))
-	}
-	os.Remove(filepath.Join(n.config.Dir, startsFile)) // without effect on a node that has no identity
-	if err = errors.Join(err, durable.SyncDir(n.config.Dir)); err != nil {
+	if err = errors.Join(err, removeMembership(n.config.Dir)); err != nil {
 		n.config.Log.Error("could not remove the remaining membership files", "error", err)
 	}
 }

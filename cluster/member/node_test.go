@@ -2,12 +2,16 @@ package member
 
 import (
 	"errors"
+	"log/slog"
+	"os"
+	"path/filepath"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/pandabeardb/panda/cluster/route"
 	"github.com/pandabeardb/panda/cluster/topology"
+	"github.com/pandabeardb/panda/internal/ports"
 )
 
 func TestStartingMemberRefersToOtherVoters(t *testing.T) {
@@ -38,6 +42,32 @@ func TestLeavingNodeMayAnswerBeforeItsLinksClose(t *testing.T) {
 		}
 	})
 }
+
+func TestLogStaysAsLongAsTheIdentity(t *testing.T) {
+	dir := t.TempDir()
+	n, err := Open(Config{Dir: dir, Address: ports.Address(t), Capacity: 1 << 20, Clients: noAddress, Redis: noAddress, Log: slog.New(slog.DiscardHandler)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer n.Close()
+	if err := n.Init(1); err != nil {
+		t.Fatal(err)
+	}
+	identity := filepath.Join(dir, identityFile)
+	if err := errors.Join(os.Remove(identity), os.MkdirAll(filepath.Join(identity, "blocks the removal"), 0o700), n.Leave(t.Context(), 1)); err != nil {
+		t.Fatal(err)
+	}
+	if err := n.Init(1); err == nil {
+		t.Error("the node has entered a cluster beside its former identity")
+	}
+	for _, name := range []string{logFile, startsFile} {
+		if _, err := os.Stat(filepath.Join(dir, name)); err != nil {
+			t.Error(err)
+		}
+	}
+}
+
+func noAddress() string { return "" }
 
 func TestHandshakeWaitsForTheEndOfAJoin(t *testing.T) {
 	ca, key, err := newAuthority()
