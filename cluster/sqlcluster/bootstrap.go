@@ -1,6 +1,7 @@
 package sqlcluster
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -77,11 +78,15 @@ func (k *keeper) prepareData(shard *topology.Shard, staging string) error {
 // The log includes commits that were acknowledged just before the majority was lost. If the replica is or becomes
 // unusable, its directory is left unchanged, and the remaining entries are saved to a file.
 func (k *keeper) applyFormerLog(group uint64) error {
-	var self route.NodeID // this node's ID in the replica's former cluster
 	folder := k.disk.folder(k.number, group)
-	if err := readJSON(filepath.Join(folder, ownerFile), &self); err != nil || self == 0 {
-		return errors.Join(fmt.Errorf("the replica in %s is missing", folder), err)
+	if !exists(folder) {
+		return fmt.Errorf("the replica in %s is missing", folder)
 	}
+	owner, err := sqlshard.LogOwner(folder) // a node gets a new ID each time it joins a cluster
+	if err != nil {
+		return err
+	}
+	self := cmp.Or(owner, k.self)
 	host := consensus.NewHost(consensus.HostConfig{Self: self, Dial: dialNobody, Log: k.node.config.Log})
 	defer host.Close()
 	changed := make(chan struct{}, 1)

@@ -21,7 +21,7 @@ import (
 const (
 	consentFile = "mysql.json"
 	diskFile    = "disk.json"
-	ownerFile   = "node.json" // a file in a replica's folder; it holds the node ID under which the replica was created
+	ownerFile   = "node.json" // a file in a replica's folder; it holds the node ID under which the replica was created, which 1.0.0-rc1 needs
 
 	stagingSuffix = ".new"     // marks a replica that is being created
 	trashSuffix   = ".deleted" // marks a replica that is being deleted

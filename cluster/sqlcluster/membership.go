@@ -168,6 +168,7 @@ func (t *membership) isEmpty() bool {
 // enlisting returns the description of this node that is sent to the voters.
 func (n *Node) enlisting(self route.NodeID, d *disk) (topology.Enlisting, error) {
 	folders, err := d.folders()
+	maps.DeleteFunc(folders, func(_ uint64, folder string) bool { return !sqlshard.HasDirectory(folder) }) // no shard can continue from it
 	return topology.Enlisting{
 		Node:      topology.MySQLNode{ID: self, Disk: d.ID, Leaders: n.config.Leaders},
 		FoldNames: n.server.Options().FoldNames, Groups: slices.Sorted(maps.Keys(folders)), Versions: n.servedVersions(),

@@ -142,7 +142,7 @@ func planRecovery(s *topology.State, reports map[route.NodeID]*NodeReport, gone 
 				continue
 			}
 			for id, r := range reports {
-				if slices.ContainsFunc(r.Unused, func(u UnusedReplica) bool { return u.Group == shard.Former }) {
+				if slices.ContainsFunc(r.Unused, func(u UnusedReplica) bool { return u.Group == shard.Former && !u.Empty }) {
 					survivor.Node = max(survivor.Node, id)
 				}
 			}

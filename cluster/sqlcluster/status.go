@@ -12,6 +12,7 @@ import (
 
 	"github.com/pandabeardb/panda/cluster/member"
 	"github.com/pandabeardb/panda/cluster/route"
+	"github.com/pandabeardb/panda/cluster/sqlshard"
 	"github.com/pandabeardb/panda/cluster/topology"
 	"github.com/pandabeardb/panda/disk/binlog/replicated"
 )
@@ -98,10 +99,18 @@ type NodeStatus struct {
 	Error    string          `json:"error,omitempty"`
 }
 
-// An UnusedReplica belongs to a group that the cluster no longer has. The operator may delete it.
+// An UnusedReplica belongs to a group that the cluster no longer has. The operator may delete those that a Status lists.
 type UnusedReplica struct {
 	Group  uint64 `json:"group"`
 	Folder string `json:"folder"`
+	Empty  bool   `json:"empty,omitempty"` // the replica has no data directory
+}
+
+// deletable omits the replicas from which an unfinished recovery may still continue.
+func deletable(unused []UnusedReplica, m *topology.MySQL) []UnusedReplica {
+	return slices.DeleteFunc(slices.Clone(unused), func(u UnusedReplica) bool {
+		return slices.ContainsFunc(m.Shards, func(s topology.Shard) bool { return s.Group == u.Group || !s.Ready && s.Former == u.Group })
+	})
 }
 
 // A NodeReport is one node's local state.
@@ -143,7 +152,7 @@ func (n *Node) Report() *NodeReport {
 		folders, _ := t.disk.folders() // the replicas report a disk that fails
 		for group, folder := range folders {
 			if !slices.ContainsFunc(t.view.Load().state.MySQL.Shards, func(s topology.Shard) bool { return s.Group == group }) {
-				r.Unused = append(r.Unused, UnusedReplica{group, folder})
+				r.Unused = append(r.Unused, UnusedReplica{group, folder, !sqlshard.HasDirectory(folder)})
 			}
 		}
 		r.Replaced = t.disk.setAside()
@@ -277,7 +286,7 @@ func (n *Node) Status(ctx context.Context) *Status {
 	for _, m := range s.Members {
 		node := NodeStatus{ID: m.ID}
 		if r := reports[m.ID]; r != nil {
-			node.Serves, node.Unused, node.Replaced, node.Error = r.Serves, r.Unused, r.Replaced, r.Error
+			node.Serves, node.Unused, node.Replaced, node.Error = r.Serves, deletable(r.Unused, s.MySQL), r.Replaced, r.Error
 			node.TimeZone = r.TimeZone
 			out.Spreading = cmp.Or(out.Spreading, r.Spreading)
 		}

@@ -393,6 +393,13 @@ func TestFolderStorage(t *testing.T) {
 	must(err)
 	want(DataFolder, "7")
 	want(trashFolder, "")
+
+	receive("8") // the second rename fails, and the replica fetches another copy
+	must(errors.Join(os.RemoveAll(nextReplaced(folder)), os.Rename(s.path(DataFolder), nextReplaced(folder))))
+	receive("9")
+	must(s.InstallCopy(hasFiles(s.Data())))
+	want(DataFolder, "9")
+	want("replaced-last", "7")
 }
 
 // Only the exact form of ALTER TABLE's intermediate names is special.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"log/slog"
 	"net"
 	"path/filepath"
@@ -91,6 +92,22 @@ func Identify(folder string, node route.NodeID) (consensus.ID, error) {
 		return 0, err
 	}
 	return consensus.Identify(log, node)
+}
+
+// LogOwner returns the node that a closed replica's log belongs to, or 0 if the log is missing or damaged. Open discards
+// the log if Options.Self is another node.
+func LogOwner(folder string) (route.NodeID, error) {
+	files, err := dio.Folder(filepath.Join(folder, LogFolder))
+	if err != nil {
+		return 0, err
+	}
+	log, err := raftlog.Open(files, raftlog.Options{})
+	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, raftlog.ErrDamaged) {
+		return 0, nil
+	} else if err != nil {
+		return 0, err
+	}
+	return consensus.ID(log.Owner()).Node(), log.Close()
 }
 
 // CheckOnlyLog returns an error if the log of a shard's only replica is damaged. Open would discard that log, although

@@ -61,7 +61,15 @@ func openStorage(folder string) (_ *folderStorage, err error) {
 
 func (s *folderStorage) path(name string) string { return filepath.Join(s.folder, name) }
 func (s *folderStorage) Data() dio.FS            { return s.data }
-func (s *folderStorage) DiscardCopy() error      { return os.RemoveAll(s.path(copyFolder)) }
+
+// DiscardCopy first recreates the data folder, which is missing if InstallCopy has failed between its renames. Otherwise
+// openStorage could install a half-deleted copy, and the next InstallCopy would delete the directory that was set aside.
+func (s *folderStorage) DiscardCopy() error {
+	if _, err := dio.Folder(s.path(DataFolder)); err != nil {
+		return err
+	}
+	return os.RemoveAll(s.path(copyFolder))
+}
 
 func (s *folderStorage) BeginCopy() (dio.FS, error) {
 	if err := s.DiscardCopy(); err != nil {
@@ -115,6 +123,11 @@ func (s *Shard) SetAside(folder string) (kept bool, err error) {
 		}
 	}
 	return len(paths) > 0, nil
+}
+
+// HasDirectory reports whether a replica's folder has a data directory. A new replica has none until its copy is complete.
+func HasDirectory(folder string) bool {
+	return exists(filepath.Join(folder, DataFolder, datadir.ReplicaFile)) || exists(filepath.Join(folder, copyFolder, datadir.ReplicaFile))
 }
 
 // hasFiles reports whether a directory may have anything worth keeping.
