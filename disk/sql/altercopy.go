@@ -45,10 +45,12 @@ func (c *copyAlter) build() (err error) {
 	return c.createAndFill()
 }
 
-// rereadCounter accounts for the AUTO_INCREMENT values that writers have used since the definition was read.
+// rereadCounter accounts for the AUTO_INCREMENT values that writers have used since the definition was read. The
+// counter of a dropped column does not matter.
 func (c *copyAlter) rereadCounter() error {
 	describer, ok := c.source.Rows.(disk.Describer)
-	if !ok || c.statement.Options.Given["auto_increment"] {
+	counted := slices.IndexFunc(c.source.Table.Columns, func(c disk.Column) bool { return c.Check == disk.CheckAutoIncrement })
+	if !ok || c.statement.Options.Given["auto_increment"] || counted < 0 || !slices.Contains(c.definition.Origin, counted) {
 		return nil
 	}
 	details, err := describer.Details()
