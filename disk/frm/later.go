@@ -37,6 +37,9 @@ func LaterFeatures(t *disk.Table) (features []string) {
 		features = append(features, "the default collation is utf8mb4_unicode_520_ci")
 	}
 	for i := range t.Indexes {
+		if strings.EqualFold(string(t.Indexes[i].Parser), "ngram") {
+			features = append(features, fmt.Sprintf("key %s has the parser ngram", QuoteIdentifier(t.Indexes[i].Name)))
+		}
 		for _, p := range t.Indexes[i].Parts {
 			if p.Length > ShortKeyPartBytesMax && t.Transactional() {
 				features = append(features, fmt.Sprintf("key %s has a part of %d bytes", QuoteIdentifier(t.Indexes[i].Name), p.Length))

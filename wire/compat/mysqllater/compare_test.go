@@ -132,6 +132,8 @@ func TestBehaviorThatDiffersFromMySQL57(t *testing.T) {
 		{"CREATE TABLE a (j JSON, d DATETIME(1))", "SHOW WARNINGS",
 			"Warning|1105|MySQL 5.5 cannot open table 'a', which needs MySQL 5.7: column `j` is JSON; column `d` is DATETIME(1)|"},
 		{"ALTER TABLE a ADD t TIME(2)", "SHOW WARNINGS", ""},
+		{"CREATE TABLE grams (s TEXT, FULLTEXT (s) WITH PARSER ngram) ENGINE=MyISAM", "SHOW WARNINGS",
+			"Warning|1105|MySQL 5.5 cannot open table 'grams', which needs MySQL 5.7: key `s` has the parser ngram|"},
 		{"CREATE TABLE b (s VARCHAR(255), d DATETIME(0), KEY (s)) CHARSET utf8mb4", "SHOW WARNINGS", "Warning|1071|Specified key was too long; max key length is 767 bytes|"},
 		{"ALTER TABLE b ADD UNIQUE u (s)", "SHOW WARNINGS", "Warning|1105|MySQL 5.5 cannot open table 'b', which needs MySQL 5.7: key `u` has a part of 1020 bytes|"},
 		{"INSERT INTO b VALUES ('😀', '2020-01-01 00:00:00.7')", "SELECT d, row_format FROM b, information_schema.tables WHERE table_name = 'b'", "2020-01-01 00:00:00|Dynamic|"},
