@@ -70,10 +70,20 @@ func (s *Server) loadMemoryImage(schema, name string, image []byte, logged bool)
 
 func (s *Server) logEmptied(schema, name string) error {
 	verb := "DELETE FROM "
-	if s.Personality().WritesNewerLog() { // in that format, only DDL stands outside a transaction
+	if s.Personality().WritesNewerLog() || s.mayFireTriggers(schema, name) { // in the newer format, only DDL stands outside a transaction
 		verb = "TRUNCATE TABLE "
 	}
 	return s.logOwnStatement(schema, verb+frm.QuoteIdentifier(schema)+"."+frm.QuoteIdentifier(name))
+}
+
+// mayFireTriggers reports whether a logged DELETE could fire triggers on a slave or in a restore. A cluster's log keeps
+// the DELETE, which its nodes of earlier releases write too.
+func (s *Server) mayFireTriggers(schema, name string) bool {
+	if s.master.shared == nil || s.master.shared.Replicated {
+		return false
+	}
+	triggers, err := s.tables.Dir.Triggers(datadir.Name{Schema: schema, Table: name, Path: datadir.PathOf(schema, name)})
+	return len(triggers) > 0 || err != nil
 }
 
 // logEmptiedMemoryTables tells slaves that the restart has emptied the MEMORY tables, except those that have an image.

@@ -114,6 +114,7 @@ type replayHost struct {
 	// empty, as after any restart.
 	unknown    map[string]bool
 	lacking    []TemporaryTable // the tables of ReplayOptions.Temporary that still exist at this point
+	changing   []byte           // the text of the running statement if it changes rows, until checkUnloggedID has reported it
 	statements int64
 	refusal    error
 }
@@ -215,10 +216,11 @@ func (h *replayHost) RunQuery(q *applier.Statement) error {
 		return err
 	}
 	if q.TimeZone == "" || sameName(q.TimeZone, "SYSTEM") {
-		q.TimeZone, h.session.variables.Zone = "", h.systemZone
+		q.TimeZone = ""
+		h.useSystemZone()
 	}
 	admit := q.Admit
-	defer func() { q.Admit = admit }()
+	defer func() { q.Admit, h.changing = admit, nil }()
 	q.Admit = func(statement ast.Statement) (bool, error) {
 		if err := h.checkReschedule(statement, time.Unix(int64(q.Header.Timestamp), 0)); err != nil {
 			return false, err
@@ -246,8 +248,19 @@ func (h *replayHost) SetTimeZone(name string) error {
 	if !sameName(name, "SYSTEM") {
 		return h.replicator.SetTimeZone(name)
 	}
-	h.session.variables.Zone, h.session.evalSession.Zone = h.systemZone, h.systemZone
+	h.useSystemZone()
 	return nil
+}
+
+// useSystemZone sets time_zone to SYSTEM, with the rules of the server that wrote the log. A scheduled event stores the
+// variable's text.
+func (h *replayHost) useSystemZone() {
+	v, system := h.session.variables, stringValue("SYSTEM")
+	if v.Text("time_zone") != "SYSTEM" {
+		v.Set("time_zone", ast.ScopeSession, &system) // cannot fail
+		h.zoneName = ""
+	}
+	v.Zone, h.session.evalSession.Zone = h.systemZone, h.systemZone
 }
 
 func (h *replayHost) applySettings(settings map[string]string) error {
@@ -291,6 +304,7 @@ func (h *replayHost) examine(statement ast.Statement, text []byte, ofThread bool
 			changed, lasts = append(changed, source), lasts || temporary || !isMemoryTable(source.Table)
 		}
 	})
+	h.changing = text
 	q, deletes := statement.(*ast.Delete)
 	switch h.statements++; {
 	case err != nil:
@@ -413,6 +427,17 @@ func (h *replayHost) checkRowOrder(reason string, sorted bool) error {
 		h.refusal = h.options.Inexact(reason)
 	}
 	return h.refusal
+}
+
+// checkUnloggedID is called before a statement takes an AUTO_INCREMENT value from an InnoDB table's counter. On the server,
+// statements that the log lacks have advanced that counter too, such as those that were rolled back. The backups of
+// release 1.0.0-rc1 stay restorable.
+func (h *replayHost) checkUnloggedID() error {
+	text := h.changing
+	if h.changing = nil; text == nil || !h.options.Settings.Complete {
+		return nil
+	}
+	return h.inexact(text, "generates AUTO_INCREMENT values that are not in the log, through a trigger or a stored function")
 }
 
 // checkOldConversion is called after an ALTER TABLE has converted values that release 1.0.0-rc1 may have converted

@@ -473,9 +473,13 @@ func (s *Session) beforeReplicatedWrite(source *planner.Source) error {
 	return r.applier.BeforeWrite(!volatile && !s.isTemporary(source.Schema, source.Name))
 }
 
-// BeforeUnloggedID notifies the applier of a slave thread.
+// BeforeUnloggedID notifies the applier of a slave thread, or a restore.
 func (s dmlHost) BeforeUnloggedID() error {
-	if r := s.session.client.replicator; r != nil && r.applier != nil && r.replay == nil {
+	switch r := s.session.client.replicator; {
+	case r == nil:
+	case r.replay != nil:
+		return r.replay.checkUnloggedID()
+	case r.applier != nil:
 		return r.applier.BeforeUnloggedID()
 	}
 	return nil

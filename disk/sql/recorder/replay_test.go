@@ -3,6 +3,7 @@ package recorder_test
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"strings"
 	"testing"
 
@@ -40,6 +41,7 @@ func TestReplayStoresTheSameRows(t *testing.T) {
 		"sql_mode after PREPARE":   `PREPARE s FROM 'INSERT INTO t VALUES (4, "a\\tb"), (5, ?), (6, 0 || 1)'; SET @v = 'c\\d', sql_mode = 'ANSI,NO_BACKSLASH_ESCAPES'; EXECUTE s USING @v`,
 		"strings in LIMIT":         "PREPARE s FROM 'INSERT INTO t SELECT n, ? FROM t ORDER BY n LIMIT ?, ?'; SET @v = 'x', @n = '1'; EXECUTE s USING @v, @n, @n",
 		"type of a NULL variable":  "SET @v = 1.5; INSERT INTO t VALUES (4, @v); SET @v = ''; SET @v = NULL; INSERT INTO t VALUES (5, IFNULL(@v, 10) < '9')",
+		"back to the system zone":  "SET time_zone = '+13:00'; INSERT INTO t VALUES (4, @@time_zone); SET time_zone = SYSTEM; INSERT INTO t VALUES (5, @@time_zone)",
 		"date of a TIME":           "SET time_zone = '+13:00', timestamp = 1599996600; CREATE TABLE u (n INT, d DATETIME(3)); INSERT INTO u VALUES (1, MAKETIME(1, 2, 3))",
 		"date of a cast TIME":      "SET time_zone = '+13:00', timestamp = 1599996600; INSERT INTO t VALUES (4, CAST(CAST('1:02:03' AS TIME(3)) AS DATETIME(3)))",
 		"ENUM beyond latin1":       "CREATE TABLE u (n INT, e ENUM('Ж') CHARSET utf8); INSERT INTO u VALUES (1, 1); SET NAMES latin1, binlog_format = ROW; " + copies,
@@ -78,6 +80,41 @@ func TestReplayStoresTheSameRows(t *testing.T) {
 			must(t, connect(t, s.Server, "test"), "CREATE TABLE t (n INT, v VARCHAR(50) COLLATE utf8_bin); INSERT INTO t VALUES (1, 'a'), (2, 'A'), (3, 'b'); "+statements)
 			s.expectReplayable(t)
 		})
+	}
+}
+
+func TestRestartFiresNoTriggerOfAMemoryTable(t *testing.T) {
+	folder := diotest.New()
+	s := start(t, folder)
+	c := connect(t, s.Server, "test")
+	must(t, c, `CREATE TABLE m (n INT, v INT) ENGINE=MEMORY; CREATE TABLE gone (n INT, v INT); INSERT INTO m VALUES (1, 1);
+		CREATE TRIGGER g AFTER DELETE ON m FOR EACH ROW INSERT INTO gone VALUES (OLD.n, OLD.v)`)
+	c.Close()
+	if err := s.close(); err != nil {
+		t.Fatal(err)
+	}
+	start(t, folder).expectReplayable(t)
+}
+
+func TestReplayRefusesIDsThatTheLogLacks(t *testing.T) {
+	const copies = "CREATE TRIGGER g %s INSERT ON t FOR EACH ROW INSERT INTO u (n) VALUES (NEW.n); "
+	for _, c := range []struct {
+		statements string
+		exact      bool
+	}{
+		{fmt.Sprintf(copies, "AFTER"), false},
+		{fmt.Sprintf(copies, "BEFORE"), false},
+		{fmt.Sprintf(copies, "AFTER") + "SET binlog_format = MIXED; ", true},
+		{"INSERT INTO u VALUES (NULL, 1), (9, 2), (NULL, 3); ALTER TABLE u DROP id, ADD other SERIAL; CREATE TABLE w (id SERIAL) SELECT n FROM u ORDER BY n; ", true},
+	} {
+		s := start(t, diotest.New())
+		must(t, connect(t, s.Server, "test"), "CREATE TABLE t (id SERIAL, n INT); CREATE TABLE u (id SERIAL, n INT PRIMARY KEY); "+c.statements+
+			"BEGIN; INSERT INTO t (n) VALUES (1); ROLLBACK; INSERT INTO t (n) VALUES (2)")
+		if c.exact {
+			s.expectReplayable(t)
+		} else if _, err := s.replay(t); err == nil || !strings.Contains(err.Error(), "AUTO_INCREMENT values that are not in the log") {
+			t.Errorf("%s: %v", c.statements, err)
+		}
 	}
 }
 
