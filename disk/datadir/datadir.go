@@ -48,6 +48,7 @@ type Dir struct {
 	triggerNames syncmap.Map // by folder, the first result of listTriggerNames
 	triggersMu   sync.Mutex  // serializes changes of .TRG and .TRN files, and Protect
 
+	aliases     syncmap.Map // by table path, the results of findAliases
 	seenOrphans syncmap.Map // the paths at which IsOrphan searches for partitions
 	droppedFrom syncmap.Map // the folders in which the removal of an InnoDB table's files may not be durable
 
@@ -417,7 +418,7 @@ func (d *Dir) listFRMFiles(folder string) (names []string, err error) {
 		if !ok && !d.o.Write {
 			name, ok = strings.CutSuffix(f.Name(), ".FRM")
 		}
-		if ok && !strings.HasPrefix(name, "#sql") && !isForeignFile(name) && !d.isBeingCreated(folder+"/"+name) {
+		if ok && !strings.HasPrefix(name, mysqlScratchPrefix) && !isForeignFile(name) && !d.isBeingCreated(folder+"/"+name) {
 			names = append(names, name)
 		}
 	}
@@ -432,6 +433,9 @@ func (d *Dir) Find(schema, table string) (Name, error) {
 		case err != nil:
 			return Name{}, err
 		case exists && !d.isBeingCreated(exact):
+			if err := d.checkNoAlias(exact); err != nil {
+				return Name{}, err
+			}
 			return Name{schema, table, exact}, nil
 		case !strings.HasPrefix(schema, "#") && !strings.HasPrefix(table, "#"): // only a name with the prefix #mysql50# can have a different file name
 			return Name{}, fmt.Errorf("%s.%s: %w", schema, table, ErrNoTable)

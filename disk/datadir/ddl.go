@@ -18,14 +18,14 @@ import (
 // A Schema is a database.
 type Schema struct{ Name string }
 
-// Schemas lists the databases.
+// Schemas lists the databases that a statement can name.
 func (d *Dir) Schemas() (schemas []Schema, err error) {
 	folders, err := d.disk.List(".")
 	if err != nil {
 		return nil, err
 	}
 	for _, f := range folders {
-		if isDirectory(d.path, f) && !isForeignFile(f.Name()) {
+		if isDirectory(d.path, f) && !isForeignFile(f.Name()) && (!d.o.Write || isEncodedFolder(f.Name())) {
 			schemas = append(schemas, Schema{collation.TableName(f.Name())})
 		}
 	}
@@ -68,6 +68,9 @@ func (d *Dir) DropSchema(name string) error {
 	tables, err := d.listFRMFiles(folder)
 	if err == nil && len(tables) > 0 {
 		err = fmt.Errorf("%s: %w", name, ErrNotEmpty)
+	}
+	if err == nil {
+		err = d.dropMySQLScratch(folder)
 	}
 	if err == nil {
 		err = d.removeCheckFiles(folder)

@@ -21,6 +21,7 @@
 //   - check.go: offline verification and repair
 //   - damagedtable.go, protect.go: repairs in a server, and checksums for files that other programs wrote
 //   - orphans.go: tables that have lost their .frm file
+//   - aliases.go, leftovers.go: tables that links give two names, stray copies, and what MySQL has left behind
 //   - scratch.go, scratchfs.go: a second directory without syncs, for temporary tables
 //   - views.go, triggers.go, triggermove.go, schemafile.go: the files of views, triggers and databases
 //

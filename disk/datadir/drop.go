@@ -25,6 +25,9 @@ func (d *Dir) dropInnoDB(t *disk.Table) error {
 		if errors.Is(err, fs.ErrNotExist) { // an orphan
 			return e.Drop(t)
 		}
+		if err == nil && !e.Has(t.Path) { // a copy of another table's files
+			return settleDrop(d, e, t.Path)
+		}
 		if err == nil {
 			err = e.DropUnsynced(t)
 		}

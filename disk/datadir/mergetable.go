@@ -94,6 +94,9 @@ func (d *Dir) openMergeTable(t *disk.Table) (disk.OpenTable, error) {
 	engines := make([]string, len(paths))
 	for i, at := range paths {
 		engines[i] = disk.MyISAM.String()
+		if err := d.checkNoAlias(at); err != nil {
+			return nil, err
+		}
 		part, err := d.Definition(Name{Path: at})
 		if ReadFailure(err) != nil {
 			return nil, err

@@ -372,8 +372,8 @@ func (d *Dir) undoCreate(table string) error {
 	return d.removeIfExists(pending)
 }
 
-// Audit looks for lost files that no statement would report, and passes a message about each to the callback `warn`. It
-// recreates missing .TRN files. A server calls it before its first statement.
+// Audit looks for lost and stray files that no statement would report, and passes a message about each to the callback `warn`. It
+// recreates missing .TRN files, and makes Find refuse aliases. A server calls it before its first statement.
 func (d *Dir) Audit(warn func(string)) {
 	for _, text := range d.recovered {
 		warn(text)
@@ -385,11 +385,16 @@ func (d *Dir) Audit(warn func(string)) {
 			warn(o.Error())
 		}
 	}
-	for _, err := range append(d.findUnmounted(d.dictionary()), p.findUnlisted(schemas)...) {
+	for _, err := range slices.Concat(d.findUnmounted(d.dictionary()), p.findUnlisted(schemas), p.findAliases(schemas)) {
 		warn(err.Error())
 	}
 	for _, s := range schemas {
 		p.auditTriggers(s, warn)
+		p.auditNames(s, warn)
+	}
+	p.auditCopies(schemas, warn)
+	if d.EngineStats().Unwritable {
+		warn("InnoDB tables are read-only, because MySQL has left entries in the change buffer; start MySQL, and stop it with innodb_fast_shutdown=0")
 	}
 	if p.err != nil {
 		warn(fmt.Sprintf("the search for lost files is incomplete: %v", p.err))

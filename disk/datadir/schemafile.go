@@ -67,10 +67,11 @@ func (d *Dir) RequireSchemaFile(name string) {
 	}
 }
 
-// isSchemaFile reports whether DropSchema removes a file. As in MySQL, that includes what repairs leave behind.
+// isSchemaFile reports whether DropSchema removes a file. As in MySQL, that includes what repairs and ALTER TABLE leave behind.
 func isSchemaFile(f fs.FileInfo) bool {
 	end := path.Ext(f.Name())
-	return end == ".opt" || end == ".BAK" || isLostMark(f) || strings.HasSuffix(strings.TrimSuffix(f.Name(), end), myisam.RepairSuffix)
+	return end == ".opt" || end == ".BAK" || end == ".TMD" || isLostMark(f) || strings.HasPrefix(f.Name(), mysqlScratchPrefix) ||
+		strings.HasSuffix(strings.TrimSuffix(f.Name(), end), myisam.RepairSuffix)
 }
 
 // isLostMark reports whether a file is the operator's mark on a lost table. A file with content may be someone's data.
@@ -100,7 +101,7 @@ func (d *Dir) StrayFiles(schema string) (paths []string) {
 	return paths
 }
 
-// removeCheckFiles removes the files that only serve to detect or repair damage: those of isSchemaFile other than db.opt.
+// removeCheckFiles removes the files of isSchemaFile other than db.opt.
 func (d *Dir) removeCheckFiles(folder string) error {
 	files, err := d.disk.List(folder)
 	for _, f := range files {

@@ -27,7 +27,8 @@ var filesOfEngines = map[disk.EngineKind][]string{disk.MyISAM: {".MYD", ".MYI"},
 type wholeCheck struct {
 	boot   uint32
 	sizes  map[string]int64
-	innodb map[string]bool // the files that the engine had at the moment of the snapshot
+	innodb map[string]bool   // the files that the engine had at the moment of the snapshot
+	spaces map[uint32]string // the .ibd files that checkHead has seen, by tablespace ID
 
 	myisamBoot uint32
 	dictionary map[string]bool // Dir.dictionary at that moment
@@ -40,7 +41,7 @@ func (d *Dir) ExpectWhole(s *Snapshot) {
 	schemas, err := d.SchemaNames()
 	p := probe{d, err}
 	s.whole = &wholeCheck{boot: d.boot(), myisamBoot: d.myisamBoot(), sizes: map[string]int64{}, innodb: map[string]bool{}, dictionary: d.dictionary(),
-		unlisted: p.findUnlisted(schemas)}
+		spaces: map[uint32]string{}, unlisted: p.findUnlisted(schemas)}
 	s.whole.unlisted = append(d.findUnmounted(s.whole.dictionary), s.whole.unlisted...)
 	if p.err != nil {
 		s.whole.unlisted = []error{p.err}
@@ -61,7 +62,7 @@ func (d *Dir) ExpectWhole(s *Snapshot) {
 // isDefined reports whether a table has a definition, and is not the scratch table of a statement.
 func (c *wholeCheck) isDefined(table string) bool {
 	_, ok := c.sizes[table+".frm"]
-	return ok && !strings.HasPrefix(path.Base(table), "#sql")
+	return ok && !strings.HasPrefix(path.Base(table), mysqlScratchPrefix)
 }
 
 // checkList checks the files' names and sizes. c may be nil.
@@ -85,10 +86,17 @@ func (c *wholeCheck) checkList() error {
 	return nil
 }
 
-// checkHead checks the first bytes of a file for signs of missing data. c may be nil.
+// checkHead checks the first bytes of a file for signs of missing data, and for a tablespace ID that the restore's recovery
+// would find twice. c may be nil.
 func (c *wholeCheck) checkHead(name string, head []byte) error {
 	if c == nil {
 		return nil
+	}
+	if path.Ext(name) == ".ibd" && len(head) >= page.Size && page.Space(head) != 0 {
+		if other := c.spaces[page.Space(head)]; other != "" {
+			return fmt.Errorf("it has the tablespace ID of %s, so the backup could not be restored; move whichever is the copy out of the data directory", other)
+		}
+		c.spaces[page.Space(head)] = name
 	}
 	if c.isDefined(tableOfTablespace(name)) && len(head) >= page.Size/16 { // a file grows before its header records the new size
 		header, size := page.ParseSpace(head), page.Size

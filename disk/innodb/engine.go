@@ -187,6 +187,9 @@ func open(folder dio.FS, pool *buffer.Pool, o Options, writes *tablespace.LastWr
 // recoverFiles brings the files to the state of a clean shutdown. The result `crashed` reports whether recovery was
 // needed.
 func recoverFiles(folder dio.FS, names []string, size LogSize, writes *tablespace.LastWrites) (crashed bool, err error) {
+	if err = tablespace.CheckSystemSize(folder, names); err != nil {
+		return false, err
+	}
 	if err = replaceRemovedLog(folder, names, size); err == nil {
 		err = tablespace.RecoverLarge(folder, names)
 	}

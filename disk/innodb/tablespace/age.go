@@ -7,6 +7,26 @@ import (
 	"github.com/pandabeardb/panda/disk/innodb/page"
 )
 
+// CheckSystemSize fails if the files of the system tablespace have fewer pages than its header says. New pages would
+// otherwise go to the wrong file. Files grow before the header does, so the check holds after a crash too.
+func CheckSystemSize(folder dio.FS, names []string) error {
+	system, err := OpenFiles(folder, names, dio.ReadOnly)
+	if err != nil {
+		return err
+	}
+	defer system.Close()
+	p := dio.Aligned(page.Size)
+	if _, err = system.ReadVec([][]byte{p}, 0); err != nil || !system.isIntact(0, p) { // recovery repairs or reports a torn page
+		return err
+	}
+	size, err := system.Size()
+	if want := int64(page.ParseSpace(p).Pages) * page.Size; err == nil && size < want {
+		err = fmt.Errorf("%s is cut short, or a further ibdata file is missing: the system tablespace has %d of its %d bytes; "+
+			"put the latest version of all its files into the data directory, or restore a backup", names[len(names)-1], size, want)
+	}
+	return err
+}
+
 // checkAges fails if the system tablespace and the redo log do not belong together, because one is an older copy. The
 // parameter `flushed` is the tablespace's flush LSN, and the log has the changes from `checkpoint` to `end`.
 func checkAges(system *Files, flushed, checkpoint, end uint64) error {

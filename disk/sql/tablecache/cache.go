@@ -499,6 +499,11 @@ func (t *Cache) Names(schema string) ([]string, error) {
 	slices.SortFunc(found, func(a, b datadir.Name) int { return strings.Compare(a.Path, b.Path) }) // the order of a directory listing
 	names := make([]string, 0, len(found))
 	for _, n := range found {
+		if !n.IsEncoded() {
+			if meant, err := t.Dir.Find(n.Schema, n.Table); err != nil || meant.Path != n.Path {
+				continue
+			}
+		}
 		names = append(names, n.Table)
 	}
 	return names, err
