@@ -19,7 +19,7 @@
 //
 //  1. The pool never exceeds its configured size, which is at least PagesMin pages.
 //  2. A page is verified once, when it is read. Every request for a damaged page returns an error that
-//     names the file and the page.
+//     names the file and the page. An error of the operating system is not cached.
 //  3. Pages that only a scan has read are evicted first.
 //
 // # Limits

@@ -3,6 +3,7 @@ package buffer
 import (
 	"errors"
 	"fmt"
+	"syscall"
 )
 
 var (
@@ -15,6 +16,12 @@ var (
 	// ErrPastEOF means that the file ends before the page.
 	ErrPastEOF = errors.New("the file ends before the page")
 )
+
+// IsTransient reports whether a read has failed for a reason that says nothing about the page, so that another may succeed.
+func IsTransient(err error) bool {
+	_, isSystemError := errors.AsType[syscall.Errno](err)
+	return isSystemError || errors.Is(err, ErrFull)
+}
 
 // A PageError names the page that could not be read.
 type PageError struct {

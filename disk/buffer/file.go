@@ -331,6 +331,9 @@ func (r *readRun) read(f *File, t *shard) {
 		wrong := r.errs[i]
 		if wrong != nil {
 			p.err = &PageError{f.name, p.No, wrong, f.pool}
+			if IsTransient(wrong) {
+				t.dropUnread(f, p)
+			}
 		}
 		p.valid.Store(wrong == nil)
 		p.loading.Unlock()
@@ -340,6 +343,15 @@ func (r *readRun) read(f *File, t *shard) {
 	t.loading -= len(r.pages)
 	t.mu.Unlock()
 	t.readDone.Broadcast()
+}
+
+// dropUnread makes the next request read a pinned page again. The requests that already wait for it get its error.
+func (t *shard) dropUnread(f *File, p *Page) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if key := keyOf(f.id, p.No); t.pages[key] == p { // otherwise it has been replaced
+		t.drop(key)
+	}
 }
 
 // readSingle reads one page of the run on its own.

@@ -32,10 +32,10 @@ func (d *Dir) Open(t *disk.Table) (disk.OpenTable, error) {
 		return rows, d.myisamOpenError(t, err)
 	case engine == disk.Archive:
 		rows, err := d.archive.Open(t)
-		if err != nil {
+		if err != nil && !disk.IsOutOfDescriptors(err) { // the caller caches the table, so the error would outlast the shortage
 			return partitioned.NewUnusable(t, nil, err), nil
 		}
-		return rows, nil
+		return rows, err
 	case engine == disk.CSV:
 		return d.csv.Open(t)
 	case engine == disk.PartitionEngine || len(t.Partitions) > 0:

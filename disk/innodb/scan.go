@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/buffer"
 	"github.com/pandabeardb/panda/disk/innodb/mvcc"
 	"github.com/pandabeardb/panda/disk/innodb/tablespace"
 )
@@ -71,7 +72,13 @@ func (t *Transaction) Scan(opened disk.OpenTable, s *disk.Scan, lock disk.LockMo
 		return nil, t.Ended
 	}
 	r, ok := opened.(*openTable)
-	if !ok || t.store == nil || r.canWrite() != nil {
+	if !ok || t.store == nil {
+		return opened.Scan(s)
+	}
+	if err := r.canWrite(); err != nil {
+		if buffer.IsTransient(err) { // other transactions may be able to change the table
+			return nil, err
+		}
 		return opened.Scan(s)
 	}
 	if !t.referenced { // parallel scans only read the flag

@@ -44,7 +44,7 @@ func (r *openTable) Close() error {
 func (r *openTable) open(entry *tableEntry) error {
 	r.clustered = clusteredIndex(r.table)
 	r.indexes = make([]*index, len(r.table.Indexes))
-	r.canWrite = sync.OnceValue(r.checkWritable)
+	r.canWrite = onceUnlessTransient(r.checkWritable)
 	primary := ClusteredKey(r.table)
 	for i := range r.table.Indexes {
 		switch {

@@ -2,8 +2,11 @@ package innodb
 
 import (
 	"fmt"
+	"sync"
+	"sync/atomic"
 
 	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/buffer"
 	"github.com/pandabeardb/panda/disk/collation"
 	"github.com/pandabeardb/panda/disk/innodb/page"
 )
@@ -27,6 +30,25 @@ func (e *Engine) CheckTruncate(t *disk.Table) error {
 		return fmt.Errorf("%s: %w: %w", t, errCopied, disk.ErrReadOnly)
 	}
 	return err
+}
+
+// onceUnlessTransient is like sync.OnceValue, but repeats the check after a transient error.
+func onceUnlessTransient(check func() error) func() error {
+	var mu sync.Mutex
+	var isKnown atomic.Bool
+	var result error
+	return func() error {
+		if isKnown.Load() {
+			return result
+		}
+		mu.Lock()
+		defer mu.Unlock()
+		if !isKnown.Load() {
+			result = check()
+			isKnown.Store(!buffer.IsTransient(result))
+		}
+		return result
+	}
 }
 
 // checkWritable returns the reason why a table is read-only, or nil.
