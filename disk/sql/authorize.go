@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"strings"
 
+	"github.com/pandabeardb/panda/disk/datadir"
 	"github.com/pandabeardb/panda/disk/frm"
 	"github.com/pandabeardb/panda/disk/sql/accounts"
 	"github.com/pandabeardb/panda/disk/sql/ast"
@@ -45,11 +46,12 @@ func (s *Session) isTemporary(schema, name string) bool {
 	return s.tempTables[tempKey(schema, name)] != nil
 }
 
-func (s *Session) findView(schema, name string) *planner.Source {
-	if source, err := s.server.tables.Open(schema, name); err == nil && source.View != nil {
-		return source
+func (s *Session) findView(schema, name string) (*planner.Source, error) {
+	source, err := s.server.tables.Open(schema, name)
+	if err != nil || source.View == nil {
+		return nil, datadir.ReadFailure(err)
 	}
-	return nil
+	return source, nil
 }
 
 // securityContext returns the privileges in effect; nil means that everything is allowed.

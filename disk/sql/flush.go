@@ -78,7 +78,9 @@ func (s tableLocking) flushTables(q *ast.Flush) error {
 	}
 	lock := &ast.LockTables{}
 	for _, t := range q.Tables {
-		if s.session.findView(s.session.resolveSchema(t.Schema), t.Name) != nil {
+		if view, err := s.session.findView(s.session.resolveSchema(t.Schema), t.Name); err != nil {
+			return err
+		} else if view != nil {
 			return errno.New(errno.WrongObject, s.session.resolveSchema(t.Schema), t.Name, "BASE TABLE")
 		}
 		lock.Tables = append(lock.Tables, ast.LockedTable{Table: t})

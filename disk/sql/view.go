@@ -178,10 +178,11 @@ func (s schemaChange) dropViews(q *ast.DropView) error {
 				return errno.New(errno.NonuniqTable, name)
 			}
 			views = append(views, [2]string{schema, name})
-			if view := s.findView(schema, name); view != nil {
-				return s.checkOwner(view.View.Definition.Definer.User, view.View.Definition.Definer.Host)
+			view, err := s.findView(schema, name)
+			if view == nil {
+				return err
 			}
-			return nil
+			return s.checkOwner(view.View.Definition.Definer.User, view.View.Definition.Definer.Host)
 		})
 		for i := 0; i < len(views) && err == nil; i++ {
 			err = s.dropView(views[i][0], views[i][1])

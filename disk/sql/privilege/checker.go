@@ -16,8 +16,8 @@ type Checker struct {
 	*accounts.SecurityContext
 	Schema      string
 	Personality personality.Personality
-	// FindView returns a view, or nil if the name is not a view.
-	FindView func(schema, name string) *planner.Source
+	// FindView returns a view, or nil if the name is not a view. It fails if a read error leaves that unknown.
+	FindView func(schema, name string) (*planner.Source, error)
 	// IsTemporary reports whether a name is a temporary table of the session.
 	IsTemporary func(schema, name string) bool
 

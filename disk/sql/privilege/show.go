@@ -69,8 +69,8 @@ func (g *Checker) checkShowCreate(q *ast.Show) error {
 	if all, _ := g.OnTable(schema, q.Name); all&accounts.TablePrivileges == 0 {
 		return g.DeniedTable("SHOW", q.Name)
 	}
-	if g.FindView(schema, q.Name) != nil {
-		return g.RequireTable(accounts.ShowView, schema, q.Name)
+	if view, err := g.FindView(schema, q.Name); view == nil {
+		return err
 	}
-	return nil
+	return g.RequireTable(accounts.ShowView, schema, q.Name)
 }

@@ -1,6 +1,8 @@
 package privilege
 
 import (
+	"cmp"
+
 	"github.com/pandabeardb/panda/disk/sql/accounts"
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
@@ -10,23 +12,30 @@ import (
 // A viewUse is a view together with the account that names it.
 type viewUse struct{ schema, name, account string }
 
+// A viewSearch is the state of anyView.
+type viewSearch struct {
+	seen   map[viewUse]bool
+	unread error // the read error that has ended the search; anyView then returns true
+}
+
 // anyView reports whether the callback accepts the view that t names, or a view at any depth below it. The callback also
 // receives the checker for the view's tables. If the definer does not exist, that of the view's user takes its place.
-func (g *Checker) anyView(t *ast.TableName, seen map[viewUse]bool, accept func(view *planner.Source, inside *Checker) bool) bool {
+func (g *Checker) anyView(t *ast.TableName, search *viewSearch, accept func(view *planner.Source, inside *Checker) bool) bool {
 	use := viewUse{g.resolveSchema(t.Schema), t.Name, g.Account()}
-	if seen[use] {
+	if search.seen[use] {
 		return false
 	}
-	seen[use] = true
-	view := g.FindView(use.schema, use.name)
+	search.seen[use] = true
+	view, err := g.FindView(use.schema, use.name)
 	if view == nil {
-		return false
+		search.unread = cmp.Or(search.unread, err)
+		return err != nil
 	}
 	inside := g.insideView(view)
 	if inside.Schema = view.View.Schema; inside.SecurityContext == nil {
 		inside.SecurityContext = g.SecurityContext
 	}
-	return accept(view, inside) || ast.Find(view.View.Query, func(below *ast.TableName) bool { return inside.anyView(below, seen, accept) })
+	return accept(view, inside) || ast.Find(view.View.Query, func(below *ast.TableName) bool { return inside.anyView(below, search, accept) })
 }
 
 // checkLockedViews checks that the session or a view's definer may lock each table that LOCK TABLES locks through the view.
@@ -41,10 +50,10 @@ func (g *Checker) checkLockedViews(tables []*ast.TableName) error {
 			return !inside.needsNoPrivileges(named.Schema, t.Name) && inside.checkLockTables(t) != nil && g.checkLockTables(&named) != nil
 		})
 	}
-	seen := map[viewUse]bool{}
+	search := &viewSearch{seen: map[viewUse]bool{}}
 	for _, t := range tables {
-		if g.anyView(t, seen, mayNotLock) {
-			return errno.New(errno.ViewInvalid, g.resolveSchema(t.Schema), t.Name)
+		if g.anyView(t, search, mayNotLock) {
+			return cmp.Or[error](search.unread, errno.New(errno.ViewInvalid, g.resolveSchema(t.Schema), t.Name))
 		}
 	}
 	return nil
@@ -67,11 +76,11 @@ func (g *Checker) checkExplain(q *ast.Explain) error {
 		all, _ := g.OnTable(view.Schema, view.Name)
 		return all&accounts.ShowView == 0 && ast.Find(view.View.Query, isUnreadable)
 	}
-	seen := map[viewUse]bool{}
+	search := &viewSearch{seen: map[viewUse]bool{}}
 	if ast.Find(q, func(t *ast.TableName) bool {
-		return (q.Change != nil || !isUnreadable(t)) && g.anyView(t, seen, hidesTables)
+		return (q.Change != nil || !isUnreadable(t)) && g.anyView(t, search, hidesTables)
 	}) {
-		return errno.New(errno.ViewNoExplain)
+		return cmp.Or[error](search.unread, errno.New(errno.ViewNoExplain))
 	}
 	return nil
 }
