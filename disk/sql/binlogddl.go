@@ -32,10 +32,11 @@ type loggedDDL struct {
 	lock    func() error  // acquires the locks that the statement itself would release too early
 	held    []string      // the locks acquired by the lock callback
 	intent  binlog.Intent
-	unsaved bool // objects have been added to the intent since it was last saved
-	tables  bool // the tables that the statement locks exclusively are the objects of the intent
-	late    bool // the intent is saved once, before the first table is dropped, instead of after each lock
-	advice  bool // the statement changes no data
+	unsaved bool  // objects have been added to the intent since it was last saved
+	tables  bool  // the tables that the statement locks exclusively are the objects of the intent
+	late    bool  // the intent is saved once, before the first table is dropped, instead of after each lock
+	advice  bool  // the statement changes no data
+	unread  error // an object could not be read before the statement ran, so it may look changed afterwards
 	create  *ast.CreateTable
 	journal *datadir.RenameJournal // of a RENAME TABLE; it is kept until the statement is in the log
 	steps   []definitionStep       // on a replica, the steps that the statement has completed
@@ -511,7 +512,7 @@ func (l *sessionLog) runLogged(d *loggedDDL, out Output, run func(Output) error)
 			} else if changed == 0 {
 				unread = cause
 			} else {
-				unread = s.server.findNewDamage(d.intent.Objects)
+				unread = cmp.Or(d.unread, s.server.findNewDamage(d.intent.Objects))
 			}
 		}
 		if err != nil && s.replica != nil && !s.replica.failsEverywhere(d, err) {
@@ -569,6 +570,7 @@ func (l *sessionLog) announce(o binlog.ObjectState) error {
 	if disk.IsOutOfDescriptors(err) { // the object would look changed as soon as it can be read again
 		return err
 	}
+	d.unread = cmp.Or(d.unread, err)
 	o.Digest, o.TableID = digest, l.session.server.tableID(&o)
 	if d.intent.Objects, d.unsaved = append(d.intent.Objects, o), true; d.late {
 		return nil

@@ -3,6 +3,7 @@ package sql
 import (
 	"strings"
 
+	"github.com/pandabeardb/panda/disk/datadir"
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/infoschema"
 	"github.com/pandabeardb/panda/disk/sql/mdl"
@@ -39,17 +40,18 @@ func (c statementCatalog) Table(schema, name string, mode mdl.Mode, inView bool)
 		}
 	}
 	source, err := s.server.tables.Open(schema, name)
-	if err != nil { // the statement itself reports the error, if it reaches this table
-		return nil, recorder.Permanent, nil
+	if err != nil { // the statement reports a missing or damaged table if it reaches it, but its own read might succeed
+		return nil, recorder.Permanent, datadir.ReadFailure(err)
 	}
 	return source, recorder.Permanent, nil
 }
 
-func (c statementCatalog) Triggers(source *planner.Source, each func(event string, body ast.Statement)) {
-	all, _ := c.session.loadTriggers(source)
+func (c statementCatalog) Triggers(source *planner.Source, each func(event string, body ast.Statement)) error {
+	all, err := c.session.loadTriggers(source)
 	for _, t := range all {
 		each(t.event, t.program.Body)
 	}
+	return datadir.ReadFailure(err)
 }
 
 // routineLock returns the key of the metadata lock that keeps a routine from changing during a logged transaction.

@@ -22,11 +22,11 @@ const (
 
 // A Catalog resolves the names in a statement.
 type Catalog interface {
-	// Table locks and returns a table or view, or nil if it cannot be opened. Mode 0 takes no lock. A table name in a
+	// Table locks and returns a table or view, or nil if it is missing or damaged. Mode 0 takes no lock. A table name in a
 	// view's query never refers to a temporary table.
 	Table(schema, name string, mode mdl.Mode, inView bool) (*planner.Source, TableKind, error)
 	// Triggers calls the callback with the event and the body of every trigger of a table.
-	Triggers(source *planner.Source, each func(event string, body ast.Statement))
+	Triggers(source *planner.Source, each func(event string, body ast.Statement)) error
 	// Routine returns the body of a stored function or procedure, or nil. If `lock` is set, the routine cannot change
 	// until the transaction ends.
 	Routine(schema, name string, function, lock bool) (ast.Statement, error)
@@ -197,7 +197,7 @@ func (f *footprint) resolveTable(use tableUse, in *pendingSummary) error {
 	}
 	f.addTable(source, kind, &use, in.inProgram)
 	if use.changes != 0 && kind == Permanent {
-		f.catalog.Triggers(source, func(event string, body ast.Statement) {
+		return f.catalog.Triggers(source, func(event string, body ast.Statement) {
 			if triggerEvents[event]&use.changes != 0 {
 				f.addProgram(body, source.Schema)
 			}
