@@ -53,7 +53,7 @@ func (d *Dir) schemaCollation(n Name, strict bool) (uint16, error) {
 	if charset := onlyCharset.FindSubmatch(data); charset != nil && !(strict && p.has(mark)) {
 		return collation.DefaultOf(string(charset[1])), cmp.Or(err, p.err)
 	}
-	if len(data) > 0 && id == 0 && strict && !collationLine.Match(data) {
+	if err == nil && len(data) > 0 && id == 0 && strict && !collationLine.Match(data) {
 		err = fmt.Errorf("%s is damaged; %s", name, advice)
 	}
 	return id, err

@@ -960,8 +960,10 @@ func (s schemaChange) truncateTable(name *ast.TableName) error {
 	if isMergeTable(source.Table) {
 		return s.truncateMergeChildren(source)
 	}
-	if by, err := s.referencingKey(source, ""); err != nil || by != nil {
-		return firstError(err, errno.New(errno.TruncateIllegalFk, frm.ConstraintText(by, true)))
+	if by, err := s.referencingKey(source, ""); err != nil {
+		return err
+	} else if by != nil {
+		return errno.New(errno.TruncateIllegalFk, frm.ConstraintText(by, true))
 	}
 	return s.truncateFiles(source)
 }

@@ -482,9 +482,8 @@ func (s *Server) Databases() (all []infoschema.Database, err error) {
 		return nil, err
 	}
 	for _, schema := range schemas {
-		if id, err := s.schemaCollation(schema.Name, uint16(s.variables.Number("collation_server"))); err == nil { // otherwise the database has just been dropped
-			all = append(all, infoschema.Database{Name: schema.Name, Collation: id})
-		}
+		id, _ := s.schemaCollation(schema.Name, uint16(s.variables.Number("collation_server"))) // a database with an unreadable db.opt still exists
+		all = append(all, infoschema.Database{Name: schema.Name, Collation: id})
 	}
 	return all, nil
 }

@@ -121,8 +121,10 @@ func fillTables(w *filler) error {
 		}
 		var count, average, number any
 		var details disk.Details
+		var unread error
 		if d, ok := s.Rows.(disk.Describer); ok {
-			if known, err := d.Details(); err == nil {
+			var known *disk.Details
+			if known, unread = d.Details(); unread == nil {
 				details = *known
 			}
 		}
@@ -136,7 +138,7 @@ func fillTables(w *filler) error {
 				average = (bytes - details.FreeBytes) / rows
 			}
 		}
-		if hasAutoIncrement(t) {
+		if hasAutoIncrement(t) && unread == nil {
 			number = max(details.AutoIncrement, 1)
 		}
 		made, changed := w.fileTimes(dir, t)
