@@ -285,9 +285,16 @@ func TestUntilReplaysSpreadShards(t *testing.T) {
 	n.awaitArchived(time.Now()) // a node runs one backup at a time
 	panda(t, 0, "backup", filepath.Join(root, "backup"), "--pid", n.id, "--only", "tables")
 	must(t, sql.Each("INSERT INTO tenant_0.t VALUES (2)", nil))
+	must(t, sql.Each("CREATE USER app; CREATE FUNCTION tenant_0.f() RETURNS INT DETERMINISTIC RETURN 1;"+ // the accounts are in another shard than their objects
+		"GRANT SELECT, UPDATE (n) ON tenant_0.t TO app; GRANT EXECUTE ON FUNCTION tenant_0.f TO app", nil))
+	must(t, sql.Each("CREATE DEFINER = app VIEW tenant_0.v AS SELECT n, tenant_0.f() AS f FROM tenant_0.t; CREATE VIEW tenant_0.w AS SELECT * FROM tenant_0.v", nil))
 	restore := []string{"restore", filepath.Join(root, "backup"), "--until", n.nextSecond(), "--data"}
 	must(t, sql.Each("DROP TABLE tenant_0.t", nil))
 	panda(t, 0, append(restore, filepath.Join(root, "restored"))...)
+	const grants = "SELECT CONCAT(Table_priv, ' ', Column_priv, ' ', Proc_priv) FROM mysql.tables_priv JOIN mysql.procs_priv USING (User) WHERE User = 'app'"
+	if got := query(t, mysqld.StartPanda(t, filepath.Join(root, "restored/mysql")).Conn, grants); got != "Select Update Execute" {
+		t.Errorf("got the privileges %s", got)
+	}
 	shards, _ := filepath.Glob(filepath.Join(root, "restored/mysql-shards/*/tenant_0"))
 	if got := query(t, mysqld.StartPanda(t, filepath.Dir(shards[0])).Conn, "SELECT GROUP_CONCAT(n ORDER BY n) FROM tenant_0.t"); got != "1,2" {
 		t.Errorf("got the rows %s", got)

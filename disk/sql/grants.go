@@ -187,8 +187,10 @@ func (s accountChange) writeGrantTables(change func(a *accounts.Accounts, by *ac
 	if rights == nil {
 		rights = a.NewSecurityContext(&accounts.Login{User: s.session.client.AccountUser, Host: s.session.client.AccountHost, SkipGrants: true}, s.session.client.User, s.session.client.Host, s.session.client.IP)
 	}
+	r := s.session.client.replicator
 	changes, failed := change(a, &accounts.Grantor{
-		Context: rights, Schema: s.session.schema, NoAutoCreate: s.session.evalSession.Mode&eval.ModeNoAutoCreateUser != 0, OldPasswords: s.session.variables.OldPasswords,
+		AssumesObjects: r != nil && r.replay != nil && r.replay.options.Replica,
+		Context:        rights, Schema: s.session.schema, NoAutoCreate: s.session.evalSession.Mode&eval.ModeNoAutoCreateUser != 0, OldPasswords: s.session.variables.OldPasswords,
 		SafeCreate: s.session.server.options.SafeUserCreate, Columns: s.columnNames, Now: s.session.evalSession.Now, Warn: s.session.warn,
 		RoutineExists: func(schema, name string, function bool) bool {
 			_, exists, _ := s.session.showStatement().describeElsewhere(Object{Database: schema, Name: name, Routine: true, Function: function})

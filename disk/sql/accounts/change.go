@@ -30,6 +30,8 @@ type Grantor struct {
 	// Columns returns the columns of a table, and whether it exists.
 	Columns       func(schema, table string) (names []string, exists bool)
 	RoutineExists func(schema, name string, function bool) bool
+	// AssumesObjects skips those checks. The restore of a cluster's home shard cannot see the objects of other shards.
+	AssumesObjects bool
 }
 
 // resolveAccount resolves CURRENT_USER and lower-cases the host. It removes trailing spaces, as the grant tables do.

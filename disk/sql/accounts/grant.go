@@ -108,7 +108,7 @@ func (a *Accounts) resolveGrantLevel(s *ast.Grant, by *Grantor) (func(name, host
 		if err := by.Context.RequireRoutine(wanted|GrantOption, schema, s.Name, function); err != nil {
 			return nil, err
 		}
-		if !s.Revoke && !by.RoutineExists(schema, s.Name, function) {
+		if !s.Revoke && !by.AssumesObjects && !by.RoutineExists(schema, s.Name, function) {
 			return nil, errno.New(errno.SpDoesNotExist, "FUNCTION or PROCEDURE", s.Name)
 		}
 		return func(name, host string) ([]Change, error) {
@@ -156,7 +156,7 @@ func (a *Accounts) checkTableGrant(s *ast.Grant, by *Grantor, schema string) err
 	if wanted&^TablePrivileges != 0 {
 		return errno.New(errno.IllegalGrantForTable)
 	}
-	if s.Revoke { // privileges outlive their table and its columns
+	if s.Revoke || by.AssumesObjects { // privileges outlive their table and its columns
 		return by.checkHoldsOnTable(s, wanted|GrantOption, schema)
 	}
 	if !by.Context.CanSeeTable(schema, s.Name) { // the error must not reveal which tables and columns exist
