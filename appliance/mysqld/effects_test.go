@@ -285,6 +285,44 @@ func TestLowerCaseTableNames(t *testing.T) {
 	s.expect("root", "DROP DATABASE SHOP; SHOW DATABASES LIKE 'S%'", "")
 }
 
+func TestGrantsWithCapitalsUnderLowerCaseTableNames(t *testing.T) {
+	dir := "--datadir=" + newDirectory(t)
+	s := startWith(t, "--no-defaults", dir)
+	s.expect("root", "CREATE DATABASE shop; CREATE TABLE shop.orders (a INT); CREATE FUNCTION shop.f() RETURNS INT RETURN 7;"+
+		"CREATE DATABASE Shop; CREATE TABLE Shop.Orders (a INT); CREATE FUNCTION Shop.f() RETURNS INT RETURN 7;"+
+		"GRANT SELECT, INSERT ON Shop.* TO whole@localhost; GRANT SELECT ON Shop.Orders TO part@localhost; GRANT EXECUTE ON FUNCTION Shop.f TO part@localhost;"+
+		"GRANT INSERT ON SHOP.* TO twice@localhost; GRANT SELECT ON shop.* TO twice@localhost; DROP DATABASE Shop", "")
+	s.expect("root", "REPLACE INTO mysql.procs_priv (Host, Db, User, Routine_name, Routine_type, Proc_priv) VALUES ('localhost', 'Shop', 'part', 'f', 'FUNCTION', 'Execute')", "")
+	s.close()
+	s = startWith(t, "--no-defaults", dir, "--lower-case-table-names=1")
+	const read, write = "SELECT COUNT(*) FROM Shop.Orders", "INSERT INTO Shop.Orders VALUES (1)"
+	for _, step := range [][3]string{
+		{"whole", write + ";" + read, "1"},
+		{"part", read + "; SELECT Shop.f()", "1 7"},
+		{"twice", read, "1"},
+		{"twice", write, "E1142"},
+		{"root", "REVOKE INSERT ON Shop.* FROM whole@localhost; REVOKE SELECT ON Shop.* FROM twice@localhost; FLUSH PRIVILEGES", ""},
+		{"whole", read, "1"},
+		{"whole", write, "E1142"},
+		{"twice", write, "E1142"},
+		{"root", "DROP USER part@localhost; CREATE USER part@localhost; FLUSH PRIVILEGES", ""},
+		{"part#new", read, "E1142"},
+		{"part#new", "SELECT Shop.f()", "E1370"},
+	} {
+		s.expect(step[0], step[1], step[2])
+	}
+}
+
+func TestRootPasswordIsStoredUnderSafeUpdates(t *testing.T) {
+	s := start(t)
+	s.expect("root", "SET GLOBAL sql_safe_updates = 1, GLOBAL autocommit = 0", "")
+	hash := "*" + strings.Repeat("A", 40)
+	if err := (rootGuard{hash: hash}).storePassword(s.server.engine); err != nil {
+		t.Fatal(err)
+	}
+	s.expect("root", "SELECT DISTINCT Password FROM mysql.user WHERE User = 'root'", hash)
+}
+
 func TestRollbackOnTimeoutAndSlowLog(t *testing.T) {
 	s := start(t, "--innodb-rollback-on-timeout", "--innodb-lock-wait-timeout=1", "--log-output=TABLE", "--long-query-time=1000",
 		"--log-queries-not-using-indexes", "--min-examined-row-limit=3")

@@ -103,7 +103,7 @@ func (g rootGuard) storePassword(e *Engine) error {
 	if e.Personality().HasRoles() {
 		update = fmt.Sprintf("authentication_string = IF(plugin = '%s', '%s', '%s') WHERE IFNULL(authentication_string, '') = ''", accounts.SHA2Plugin, g.sha2Hash, g.hash)
 	}
-	err := e.runAlone([]byte("SET sql_log_bin = 0; UPDATE mysql.user SET " + update + " AND User = 'root'; FLUSH PRIVILEGES"))
+	err := e.runAlone([]byte("SET sql_log_bin = 0, sql_safe_updates = 0; UPDATE mysql.user SET " + update + " AND User = 'root'; FLUSH PRIVILEGES"))
 	if err != nil {
 		return fmt.Errorf("mysql.root_password_file: %w", err)
 	}

@@ -76,7 +76,11 @@ func (s *Server) loadAccounts(before *accounts.Accounts) error {
 		s.grantTables.clear()
 	}
 	return s.withInternalSession(func(own *Session) error {
-		a, err := accounts.Load(grantTableReader{own}, before, s.Personality())
+		var tables accounts.Source = grantTableReader{own}
+		if s.options.FoldNames {
+			tables = accounts.FoldNames(tables)
+		}
+		a, err := accounts.Load(tables, before, s.Personality())
 		if err == nil {
 			s.storeAccounts(a)
 		}
@@ -205,7 +209,7 @@ func (s accountChange) writeGrantTables(change func(a *accounts.Accounts, by *ac
 	} else if len(changes) > 0 {
 		err := s.session.server.withInternalSession(func(own *Session) error {
 			own.variables.Timestamp = uint64(s.session.evalSession.Now.Unix()) // so that a slave stores the same time
-			return grantWriter{own}.apply(changes)
+			return grantWriter{own}.apply(a.WithRespellings(changes))
 		})
 		if err := firstError(err, s.session.server.loadAccounts(a)); err != nil { // the undo may have failed too
 			return err

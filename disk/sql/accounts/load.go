@@ -30,6 +30,8 @@ type Accounts struct {
 	unused   []Change // rows of mysql.tables_priv and mysql.columns_priv that grant nothing
 	byUser   indexes
 
+	respellings []Change // see WithRespellings
+
 	tableOrder, routineOrder loadOrder
 	origins                  map[string]uint64 // the identity of each Table that the snapshot was loaded from
 
@@ -95,7 +97,7 @@ func Load(s Source, before *Accounts, p personality.Personality) (*Accounts, err
 		*a = *before
 	}
 	origins := a.origins
-	a.personality, a.mandatory, a.origins = p, nil, map[string]uint64{}
+	a.personality, a.mandatory, a.respellings, a.origins = p, nil, nil, map[string]uint64{}
 	tables := map[string]*Table{}
 	for _, name := range append([]string{"user", "db", "host", "tables_priv", "columns_priv", "procs_priv", "proxies_priv"}, RoleTables...) {
 		if p.HasRoles() || !slices.Contains(RoleTables, name) {
@@ -103,7 +105,9 @@ func Load(s Source, before *Accounts, p personality.Personality) (*Accounts, err
 			if err != nil {
 				return nil, err
 			}
-			tables[name], a.origins[name] = t, t.identity()
+			if tables[name], a.origins[name] = t, t.identity(); t != nil {
+				a.respellings = append(a.respellings, t.respellings...)
+			}
 		}
 	}
 	changed := func(name string) bool { return origins == nil || origins[name] != a.origins[name] }

@@ -3,6 +3,7 @@ package accounts
 import (
 	"strconv"
 	"strings"
+	"sync"
 	"sync/atomic"
 
 	"github.com/pandabeardb/panda/disk/sql/values"
@@ -19,6 +20,10 @@ type Table struct {
 	text       strings.Builder
 	ends       []int // where each value ends in text
 	scratch    []byte
+
+	folding     sync.Once
+	folded      *Table   // the table as FoldNames shows it
+	respellings []Change // in such a table, the changes that make the stored rows equal to it
 }
 
 var lastTableID atomic.Uint64
