@@ -145,6 +145,21 @@ func TestExport(t *testing.T) {
 	exportPaths(t, dir)
 }
 
+func TestExportLoadsWithoutAutocommit(t *testing.T) {
+	dir := mysqld.NewDir(t)
+	s := mysqld.Start(t, dir)
+	s.Must("create database d; create table d.t (a int) engine=innodb; insert into d.t values (7)")
+	s.Stop()
+	script := expectOutput(t, 0, "INSERT", "export", dir, "d")
+	s = mysqld.Start(t, dir)
+	s.Must("drop database d; set autocommit = 0")
+	runScript(s, script)
+	s.Must("rollback") // as the end of the connection does
+	if rows := s.Query("select a from d.t"); len(rows) != 1 {
+		t.Errorf("the table has the rows %q", rows)
+	}
+}
+
 type fullDisk struct{}
 
 func (fullDisk) Write([]byte) (int, error) { return 0, errors.New("no space") }

@@ -27,7 +27,7 @@ type exportStream struct {
 func (e *exporter) stream(w io.Writer) *exportStream {
 	out := &exportStream{Writer: bufio.NewWriterSize(w, 1<<20)}
 	if e.o.format == "sql" {
-		out.WriteString("SET NAMES utf8mb4, time_zone='+00:00', foreign_key_checks=0, unique_checks=0, sql_mode='ALLOW_INVALID_DATES,NO_AUTO_VALUE_ON_ZERO';\n")
+		out.WriteString("SET NAMES utf8mb4, autocommit=1, time_zone='+00:00', foreign_key_checks=0, unique_checks=0, sql_mode='ALLOW_INVALID_DATES,NO_AUTO_VALUE_ON_ZERO';\n")
 	}
 	return out
 }

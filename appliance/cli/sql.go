@@ -105,7 +105,8 @@ func (o *sqlOptions) run(where string, in io.Reader, out, stderr io.Writer) erro
 		return err
 	}
 	defer conn.Close()
-	if !strings.HasPrefix(conn.Version, "5.") { // the handshake's collation is no longer the default of utf8mb4
+	// A server may ignore the handshake's collation, which in MySQL 8 is also not the default of utf8mb4.
+	if hasUTF8MB4 := !strings.HasPrefix(conn.Version, "5.0.") && !strings.HasPrefix(conn.Version, "5.1."); hasUTF8MB4 {
 		if err := conn.Run([]byte("SET NAMES utf8mb4"), nothing{}); err != nil {
 			return err
 		}

@@ -87,7 +87,7 @@ func TestAPI(t *testing.T) {
 		"GRANT PROCESS ON *.* TO watcher@localhost, watcher@'127.0.0.1'")
 	for name, test := range map[string]func(*testing.T, *demotest.Demo){
 		"pages": testPages, "guards": testGuards, "redis": testRedis, "sql": testSQL, "use": testUse, "cancel": testCancel,
-		"changed accounts": testChangedAccounts, "loss after use": testLossAfterUse,
+		"changed accounts": testChangedAccounts, "loss after use": testLossAfterUse, "global limits": testGlobalLimits,
 		"statements": testStatements, "locks": testLocks,
 		"plans": testPlansRunNoFunctions, "deadlocks": testDeadlocks, "backups": testBackups,
 		"tree": testTree, "edits": testEdits, "stale edits": testStaleEdits, "edit permissions": testEditPermissions,

@@ -107,8 +107,12 @@ func (l *sqlLink) login(ctx context.Context) (err error) {
 	return nil
 }
 
+// pageSettings make the pages independent of the server's options. The end of the session closes an idle connection.
+const pageSettings = "SET NAMES utf8mb4, autocommit = 1, sql_mode = '', lock_wait_timeout = 5, " +
+	"sql_select_limit = 18446744073709551615, sql_big_selects = 1, wait_timeout = 2147483"
+
 func configurePages(conn *mysql.Conn) error {
-	if err := conn.Run([]byte("SET NAMES utf8mb4, autocommit = 1, sql_mode = '', lock_wait_timeout = 5"), &sqlOutput{}); err != nil {
+	if err := conn.Run([]byte(pageSettings), &sqlOutput{}); err != nil {
 		return err
 	}
 	// Without this mode, a GRANT in MySQL 5.5 would recreate a dropped account without a password. MySQL 8.4 never does,

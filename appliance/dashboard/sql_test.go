@@ -36,6 +36,16 @@ func testUse(t *testing.T, d *demotest.Demo) {
 	root.want(`[["gone"]]`, "sql", inGone("SELECT DATABASE(); DROP DATABASE gone"))
 }
 
+// testGlobalLimits checks that the pages do not inherit the limits that are meant for applications.
+func testGlobalLimits(t *testing.T, d *demotest.Demo) {
+	d.SQL(t, "SET GLOBAL sql_select_limit = 1, GLOBAL max_join_size = 1, GLOBAL wait_timeout = 600")
+	defer d.SQL(t, "SET GLOBAL sql_select_limit = DEFAULT, GLOBAL max_join_size = DEFAULT, GLOBAL wait_timeout = DEFAULT")
+	root := login(t, d, "mysql", "root", "")
+	root.want(`[["1"],["2"]]`, "sql", object{"statement": "SELECT 1 UNION SELECT 2"})
+	root.want(`"results"`, "sql", object{"statement": "SELECT * FROM shop.products LIMIT 0, 2"})
+	root.want(`[["1"]]`, "sql", object{"statement": "SELECT @@wait_timeout > 600"})
+}
+
 // testCancel uses an account that cannot open a third connection for the KILL.
 func testCancel(t *testing.T, d *demotest.Demo) {
 	d.SQL(t, "CREATE TABLE shop.kept (n INT) ENGINE=InnoDB; INSERT INTO shop.kept VALUES (1), (2);"+

@@ -34,7 +34,7 @@ const (
 )
 
 // sessionSettings make both servers exchange values unconverted, and keep them from timing out during a long copy.
-const sessionSettings = "SET NAMES utf8; SET character_set_results = binary, time_zone = '+00:00', sql_mode = '', autocommit = 1, " +
+const sessionSettings = "SET NAMES utf8; SET character_set_results = binary, time_zone = '+00:00', sql_mode = '', autocommit = 1, completion_type = 0, " +
 	"sql_quote_show_create = 1, sql_big_selects = 1, sql_safe_updates = 0, sql_select_limit = 18446744073709551615, " +
 	"wait_timeout = 2147483, net_write_timeout = 86400, net_read_timeout = 86400" +
 	" /*M!100101 , max_statement_time = 0 */ /*!50708 , max_execution_time = 0 */"

@@ -130,6 +130,11 @@ func (im *importer) prepare(ctx context.Context) (*state, error) {
 	if err := im.checkServers(); err != nil {
 		return nil, err
 	}
+	if im.target.is8 { // the state and the probes are tables without a key
+		if err := im.target.exec("SET sql_require_primary_key = 0"); err != nil {
+			return nil, err
+		}
+	}
 	if err := cmp.Or(im.checkMasters(im.source), im.checkSourceLog(ctx)); err != nil {
 		return nil, err
 	}
