@@ -484,6 +484,8 @@ func (m *migration) apply(args [][]byte) error {
 			return ErrResharded
 		}
 		name = "RESTORE"
+	case "XADD", "XTRIM":
+		args = withoutExactLimit(args)
 	case "FLUSHALL", "FLUSHDB", "SWAPDB":
 		if m.watch != nil {
 			m.watch.flushes++

@@ -45,6 +45,7 @@ func change(c *redistest.Client, i int) {
 	for _, words := range [][]string{
 		{"SELECT", fmt.Sprint(i % 3)}, {"INCR", "count"}, {"SET", "s" + n, strings.Repeat("x", i%50000)}, {"RPUSH", "list", n}, {"HSET", "hash", n, n},
 		{"ZINCRBY", "zset", "1.5", n}, {"SADD", "set", n}, {"SPOP", "set"}, {"XADD", "stream", "*", "n", n}, {"SET", "gone" + n, "x", "PX", "1"},
+		{"XADD", "stream", "NOMKSTREAM", "MAXLEN", "~", "20", "LIMIT", "100", "*", "limit", n}, {"XTRIM", "stream", "LIMIT", "100", "MINID", "~", "5"},
 		{"MULTI"}, {"INCR", "count"}, {"LPOP", "list"}, {"EXEC"}, {"EVAL", "return redis.call('incr', KEYS[1])", "1", "count"},
 	} {
 		c.Call(words...)

@@ -116,6 +116,15 @@ func TestMasterIsExemptFromRulesForClients(t *testing.T) {
 	}
 }
 
+// Redis logs an approximate trim with = and the resulting length, and keeps the client's LIMIT.
+func TestMastersExactTrimHasALimit(t *testing.T) {
+	master := newRig(t).dialAsMaster()
+	for _, id := range []string{"1-0", "2-0", "3-0", "4-0"} {
+		master.expect("$3 "+id, "xadd", "s", "maxlen", "=", "3", "limit", "1", id, "a", "b")
+	}
+	master.expect(":2", "xtrim", "s", "minid", "=", "4-0", "limit", "1")
+}
+
 // A fakeFollower has the given status, and has applied everything when `applied` is closed.
 type fakeFollower struct {
 	idleFollower

@@ -244,7 +244,7 @@ func (t *trimming) check(c *command.Call) bool {
 	switch {
 	case t.limited && t.by == byNothing:
 		c.Error("ERR syntax error, LIMIT cannot be used without specifying a trimming strategy")
-	case t.limited && !t.about:
+	case t.limited && !t.about && !c.IsReplayed(): // Redis logs ~ as =, and keeps the LIMIT
 		c.Error("ERR syntax error, LIMIT cannot be used without the special ~ option")
 	default:
 		return true
