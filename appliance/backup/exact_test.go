@@ -312,14 +312,13 @@ func TestUntilNumbersRowsAsTheClusterDid(t *testing.T) {
 	n.awaitArchived(time.Now()) // a node runs one backup at a time
 	panda(t, 0, "backup", root+"/backup", "--pid", n.id, "--only", "tables")
 	must(t, sql.Each("ALTER TABLE d.t ADD id SERIAL", nil))
+	must(t, sql.Each("CREATE TABLE d.prefix (s CHAR(9) NOT NULL, UNIQUE (s(3))); INSERT INTO d.prefix VALUES (2), (1); ALTER TABLE d.prefix ADD id SERIAL", nil))
 	panda(t, 0, "restore", root+"/backup", "--until", n.nextSecond(), "--data", root+"/restored")
-	const rows = "SELECT n, id FROM d.t ORDER BY id"
+	const rows = "SELECT GROUP_CONCAT(id, ':', n, ':', s ORDER BY id) FROM d.t JOIN d.prefix USING (id)"
 	if got, want := query(t, mysqld.StartPanda(t, root+"/restored/mysql").Conn, rows), query(t, sql, rows); got != want {
 		t.Errorf("got the rows %s, want %s", got, want)
 	}
-	must(t, sql.Each("CREATE TABLE d.prefix (s CHAR(9) NOT NULL, UNIQUE (s(3))); INSERT INTO d.prefix VALUES (2), (1); ALTER TABLE d.prefix ADD id SERIAL", nil))
 	restore := []string{"restore", root + "/backup", "--until", n.nextSecond(), "--data", root + "/refused"}
-	wantRefusal(t, "rows of d.prefix in an order", restore...)
 	editManifest(t, root+"/backup", `"complete": true`, `"complete": false`) // as older releases wrote the manifest
 	wantRefusal(t, "rows of d.t in an order", restore...)
 }

@@ -76,6 +76,33 @@ func TestFollowersApplyResults(t *testing.T) {
 	})
 }
 
+// Rows that no key orders are stored in insertion order on the leader, and in commit order on followers.
+func TestAlterOrdersRowsAlikeOnAllReplicas(t *testing.T) {
+	for name, table := range map[string]struct{ key, first, second string }{
+		"key on a prefix":      {", UNIQUE (a(5))", "a", "b"},
+		"equal in a collation": {"", "r907", "R907"}, // the first MD5 sum begins with aa, which Danish sorts last
+	} {
+		t.Run(name, func(t *testing.T) {
+			simulate(t, 2, func(c *cluster) {
+				k, other := c.connect(c.leader(), false), c.connect(c.leader(), false)
+				k.run("CREATE DATABASE d; USE d; CREATE TABLE t (a VARCHAR(9) NOT NULL" + table.key + "); BEGIN; INSERT INTO t VALUES ('" + table.first + "')")
+				other.run("INSERT INTO d.t VALUES ('" + table.second + "')")
+				c.runScript(k, "COMMIT; SET collation_connection = utf8_danish_ci; ALTER TABLE t ADD id SERIAL")
+				c.wantEqual()
+			})
+		})
+	}
+}
+
+func TestCopyUsesTheLeadersPacketLimit(t *testing.T) {
+	simulate(t, 2, func(c *cluster) {
+		c.runScript(c.connect(c.leader(), false), `
+CREATE DATABASE d; USE d; CREATE TABLE t (id INT PRIMARY KEY, a MEDIUMTEXT); INSERT INTO t VALUES (1, REPEAT('x', 600000))
+ALTER TABLE t ADD digest CHAR(32) AS (MD5(CONCAT(a, a))) STORED`)
+		c.wantEverywhere("SELECT digest IS NULL FROM d.t", "1")
+	})
+}
+
 // INTO OUTFILE leaves files in a database's folder, and only on some replicas.
 func TestDropOfDatabaseWithStrayFiles(t *testing.T) {
 	simulate(t, 2, func(c *cluster) {

@@ -45,12 +45,10 @@ func (c *copyAlter) build() (err error) {
 	return c.createAndFill()
 }
 
-// rereadCounter accounts for the AUTO_INCREMENT values that writers have used since the definition was read. The
-// counter of a dropped column does not matter.
+// rereadCounter accounts for the AUTO_INCREMENT values that writers have used since the definition was read.
 func (c *copyAlter) rereadCounter() error {
 	describer, ok := c.source.Rows.(disk.Describer)
-	counted := slices.IndexFunc(c.source.Table.Columns, func(c disk.Column) bool { return c.Check == disk.CheckAutoIncrement })
-	if !ok || c.statement.Options.Given["auto_increment"] || counted < 0 || !slices.Contains(c.definition.Origin, counted) {
+	if !ok || !c.continuesCounter() {
 		return nil
 	}
 	details, err := describer.Details()
@@ -58,6 +56,13 @@ func (c *copyAlter) rereadCounter() error {
 		d.AutoIncrement = max(d.AutoIncrement, details.AutoIncrement)
 	}
 	return err
+}
+
+// continuesCounter reports whether the new table takes over the old one's AUTO_INCREMENT counter. The counter of a
+// dropped column does not matter.
+func (c *copyAlter) continuesCounter() bool {
+	counted := slices.IndexFunc(c.source.Table.Columns, func(c disk.Column) bool { return c.Check == disk.CheckAutoIncrement })
+	return !c.statement.Options.Given["auto_increment"] && counted >= 0 && slices.Contains(c.definition.Origin, counted)
 }
 
 func (c *copyAlter) createAndFill() (err error) {
@@ -72,7 +77,7 @@ func (c *copyAlter) createAndFill() (err error) {
 		order = c.numberingOrder()
 	}
 	requested := len(order)
-	if order, err = s.replicaCopyOrder(source, d, order, q.Ignore); err != nil {
+	if order, err = s.replicaCopyOrder(source, d, order, q.Ignore, d.IsLikeRC1()); err != nil {
 		return err
 	}
 	c.sorted = len(order) > requested
@@ -121,12 +126,15 @@ func (c *copyAlter) fill(order []ast.OrderItem) (err error) {
 	}
 	ignore := q.Ignore || op != nil && op.Operation == ast.PartitionReorganize // rows that fit no partition are dropped
 	c.mode = s.evalSession.Mode
-	c.noted = s.noteCopy(source, c.made, d.Origin, order, c.lost, ignore)
+	c.noted = s.noteCopy(source, c.made, d, order, c.lost, ignore)
 	if c.copied, err = s.copyRows(source, c.made, d, c.log, order, c.lost, ignore); err != nil {
 		return err
 	}
 	if s.dmlState.Dropped > 0 && s.variables.ForeignKeyChecks && (dmlHost{s.Session}).IsReferenced(source) { // the duplicates that IGNORE drops may have children
 		return errno.New(errno.RowIsReferenced)
+	}
+	if l := s.binlog; l != nil && l.ddl != nil && l.ddl.InsertID == 0 && c.continuesCounter() { // a slave's counter lacks the rolled-back inserts
+		l.ddl.InsertID = s.dmlState.FirstNumber
 	}
 	if s.server.replica == nil && !c.temporary && c.dependedOnRowOrder() {
 		reason := "ALTER TABLE has numbered or dropped rows of " + source.Schema + "." + source.Name + " in an order that the log does not record"
@@ -180,7 +188,7 @@ func (c *copyAlter) convertsValues() bool {
 // log. That server has the same rows, but their order is the same only if a key determines it.
 func (c *copyAlter) dependedOnRowOrder() bool {
 	done := &c.session.dmlState.Progress
-	return !isClusteredByKey(c.source.Table) && (done.Numbered && c.copied > 1 || done.Dropped > 0 && c.statement.Ignore)
+	return !isClusteredByKey(c.source.Table) && (done.FirstNumber != 0 && c.copied > 1 || done.Dropped > 0 && c.statement.Ignore)
 }
 
 // isClusteredByKey reports whether a table's rows are stored in the order of a unique key.
@@ -188,12 +196,6 @@ func isClusteredByKey(t *disk.Table) bool {
 	return t.RowEngine() == disk.InnoDB && slices.ContainsFunc(t.Indexes, func(x disk.Index) bool {
 		return x.Primary() || x.Unique && !slices.ContainsFunc(x.Parts, func(p disk.KeyPart) bool { return p.Prefix || t.Columns[p.Column].Nullable() })
 	})
-}
-
-// isOrderedByKey is like isClusteredByKey, but also accepts a key on a prefix. Its result must be the same on replicas
-// of all releases.
-func isOrderedByKey(t *disk.Table) bool {
-	return t.RowEngine() == disk.InnoDB && ddl.HasNotNullUniqueKey(t)
 }
 
 func (c *copyAlter) swap() error {

@@ -2,6 +2,7 @@ package sql
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -301,8 +302,8 @@ func (s schemaChange) pinAlter(details *disk.Details) {
 
 // replicaCopyOrder returns the order in which ALTER TABLE must copy rows. If a table has no key, each replica stores
 // its rows in a different order. Without a fixed order the replicas would assign different AUTO_INCREMENT values, or
-// keep different duplicates.
-func (s schemaChange) replicaCopyOrder(source *planner.Source, d *ddl.Builder, ordered []ast.OrderItem, ignore bool) ([]ast.OrderItem, error) {
+// keep different duplicates. With likeRC1 the order is that of release 1.0.0-rc1, which does not always prevent this.
+func (s schemaChange) replicaCopyOrder(source *planner.Source, d *ddl.Builder, ordered []ast.OrderItem, ignore, likeRC1 bool) ([]ast.OrderItem, error) {
 	if !s.followsClusterRules() || s.isTemporary(source.Schema, source.Name) {
 		return ordered, nil
 	}
@@ -310,7 +311,11 @@ func (s schemaChange) replicaCopyOrder(source *planner.Source, d *ddl.Builder, o
 		return nil, errno.New(errno.NotSupportedYet, "converting a table whose rows only the leader has; use CREATE TABLE ... SELECT")
 	}
 	numbers := slices.ContainsFunc(d.Table.Columns, func(c disk.Column) bool { return c.Check == disk.CheckAutoIncrement })
-	if !numbers && !ignore || isOrderedByKey(source.Table) {
+	isOrdered, digest := isClusteredByKey(source.Table), "UNHEX(MD5(%s))" // binary, so that collation_connection does not matter
+	if likeRC1 {                                                          // that release takes a key on a prefix for a clustered key
+		isOrdered, digest = source.Table.RowEngine() == disk.InnoDB && ddl.HasNotNullUniqueKey(source.Table), "MD5(%s)"
+	}
+	if !numbers && !ignore || isOrdered {
 		return ordered, nil
 	}
 	var byValue, byBytes []string // values can be equal in a collation and still differ in their bytes
@@ -319,7 +324,7 @@ func (s schemaChange) replicaCopyOrder(source *planner.Source, d *ddl.Builder, o
 			continue
 		}
 		name := frm.QuoteIdentifier(source.Table.Columns[i].Name)
-		byValue, byBytes = append(byValue, name), append(byBytes, "MD5("+name+")")
+		byValue, byBytes = append(byValue, name), append(byBytes, fmt.Sprintf(digest, name))
 	}
 	q, _, err := parser.Parse([]byte("DELETE FROM t ORDER BY "+strings.Join(append(byValue, byBytes...), ",")), s.server.viewDialect)
 	if err != nil {

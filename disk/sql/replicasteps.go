@@ -70,6 +70,7 @@ type copySettings struct {
 	Order          []copyColumn `json:",omitempty"`
 	LostPartitions []int        `json:",omitempty"`
 	Ignore         bool         `json:",omitempty"`
+	LikeRC1        bool         `json:",omitempty"` // the statement began before the last node was upgraded
 
 	Mode                   uint64
 	Now                    int64      // in nanoseconds
@@ -77,6 +78,7 @@ type copySettings struct {
 	ExplicitTimestamps     bool       `json:",omitempty"`
 	InsertID, Step, Offset uint64     // for AUTO_INCREMENT
 	SortLength             int
+	PacketBytes            int // max_allowed_packet, which limits the results of functions
 }
 
 type copyColumn struct {
@@ -120,13 +122,14 @@ func definitionOf(action string, t *disk.Table, details *disk.Details) (step def
 }
 
 // noteCopy is called when ALTER TABLE has created the table into which it copies the rows.
-func (s schemaChange) noteCopy(old, made *planner.Source, origin []int, ordered []ast.OrderItem, lost []int, ignore bool) *notedCopy {
+func (s schemaChange) noteCopy(old, made *planner.Source, d *ddl.Builder, ordered []ast.OrderItem, lost []int, ignore bool) *notedCopy {
 	steps := s.notedSteps()
 	if steps == nil || s.isTemporary(old.Schema, old.Name) {
 		return nil
 	}
 	e, v := &s.evalSession, s.variables
-	c := &copySettings{Origin: origin, LostPartitions: lost, Ignore: ignore, Mode: uint64(e.Mode), Now: e.Now.UnixNano(), Zone: describeZone(e.Zone, e.Personality),
+	c := &copySettings{Origin: d.Origin, LostPartitions: lost, Ignore: ignore, LikeRC1: d.IsLikeRC1(),
+		Mode: uint64(e.Mode), PacketBytes: e.Limits.MaxAllowedPacket, Now: e.Now.UnixNano(), Zone: describeZone(e.Zone, e.Personality),
 		ExplicitTimestamps: v.ExplicitTimestamps, InsertID: v.InsertID, Step: v.AutoIncrementStep, Offset: v.AutoIncrementOffset, SortLength: v.SortLength}
 	for _, o := range ordered {
 		if column, ok := o.Expr.(*ast.Column); ok { // the other items were added by replicaCopyOrder
@@ -414,6 +417,8 @@ func (f *follower) copyAsLeader(old, made *planner.Source, c *copySettings) (sum
 	v := f.session.variables
 	v.Mode, v.Zone, v.ExplicitTimestamps, v.SortLength = eval.Mode(c.Mode), zone, c.ExplicitTimestamps, c.SortLength
 	v.InsertID, v.AutoIncrementStep, v.AutoIncrementOffset = c.InsertID, cmp.Or(c.Step, 1), c.Offset
+	defer func(own int) { v.Limits.MaxAllowedPacket = own }(v.Limits.MaxAllowedPacket) // for the statements of later entries
+	v.Limits.MaxAllowedPacket = cmp.Or(c.PacketBytes, v.Limits.MaxAllowedPacket)
 	f.session.syncEvalSession()
 	f.session.evalSession.Now = time.Unix(0, c.Now).In(zone)
 	var ordered []ast.OrderItem
@@ -421,7 +426,7 @@ func (f *follower) copyAsLeader(old, made *planner.Source, c *copySettings) (sum
 		ordered = append(ordered, ast.OrderItem{Expr: &ast.Column{Name: o.Name}, Descending: o.Descending})
 	}
 	d := &ddl.Builder{Table: *made.Table, Origin: c.Origin}
-	if ordered, err = f.session.schemaChange().replicaCopyOrder(old, d, ordered, c.Ignore); err == nil {
+	if ordered, err = f.session.schemaChange().replicaCopyOrder(old, d, ordered, c.Ignore, c.LikeRC1); err == nil {
 		_, err = f.session.schemaChange().copyRows(old, made, d, nil, ordered, c.LostPartitions, c.Ignore)
 	}
 	if err != nil {

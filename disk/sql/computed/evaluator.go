@@ -140,5 +140,8 @@ func (e *Evaluator) evaluate(slot int, text string, row [][]byte) (v values.Valu
 	e.row.Values, e.ctx.Err, e.session.Random = row, nil, e.caller.Random
 	v = x.Eval(&e.ctx)
 	e.caller.Random = e.session.Random
+	if e.session.ExceededPacket {
+		e.caller.ExceededPacket = true
+	}
 	return v, x.Type(), e.ctx.Err
 }

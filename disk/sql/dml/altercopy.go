@@ -73,7 +73,7 @@ func (w *Writer) copyRows(from *planner.Source, next func() (*disk.Row, error), 
 		}
 		if err == nil {
 			err = w.passExplicitID(w.assignAutoIncrement(made), false)
-			w.Numbered = w.Numbered || w.generatedID != 0
+			w.FirstNumber = cmp.Or(w.FirstNumber, w.generatedID)
 		}
 		if err == nil {
 			err = w.insert(made, false)

@@ -47,7 +47,7 @@ type Progress struct {
 	WarningCount    int
 	TruncationCount int    // warnings about values that did not fit their column
 	Dropped         int    // rows that ALTER IGNORE did not copy
-	Numbered        bool   // ALTER TABLE has generated an AUTO_INCREMENT value
+	FirstNumber     uint64 // the first AUTO_INCREMENT value that ALTER TABLE has generated, or 0
 	MultiRow        bool   // the statement has several rows
 	LastExplicitID  uint64 // the last AUTO_INCREMENT value that a row supplied itself
 

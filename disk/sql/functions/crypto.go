@@ -203,6 +203,7 @@ func uncompress(c *Call, ctx *eval.Context) values.Value {
 		ctx.Warn(errno.ZlibZDataError)
 		return values.Value{}
 	case int(n) > limit:
+		ctx.Session.ExceededPacket = true
 		ctx.Warn(errno.TooBigForUncompress, limit)
 		return values.Value{}
 	}

@@ -2,6 +2,7 @@ package recorder
 
 import (
 	"bytes"
+	"slices"
 	"strings"
 	"time"
 	"unicode/utf8"
@@ -90,13 +91,19 @@ func (r *Recorder) Event(d *Definition) []byte {
 
 // definitionContext returns the events for the settings and user variables that a definition depends on. Statements that
 // recovery repeats, such as TRUNCATE and DROP, must have none.
-func (r *Recorder) definitionContext(d *Definition) []byte {
-	if d.InsertID != 0 {
-		return binlog.AppendIntVar(nil, r.header(), binlog.InsertID, d.InsertID)
-	}
+func (r *Recorder) definitionContext(d *Definition) (events []byte) {
 	create, _ := d.Tree.(*ast.CreateTable)
-	if _, alters := d.Tree.(*ast.AlterTable); r.server.Replicated && create == nil && !alters { // only restores repeat a cluster's DDL as text
+	alter, _ := d.Tree.(*ast.AlterTable)
+	if r.server.Replicated && create == nil && alter == nil { // only restores repeat a cluster's DDL as text
 		return nil
+	}
+	if alter != nil && slices.ContainsFunc(alter.Specs, func(c ast.AlterSpec) bool {
+		return c.Kind == ast.ChangePartitions && c.Operation == ast.PartitionTruncate
+	}) {
+		return nil
+	}
+	if d.InsertID != 0 {
+		events = binlog.AppendIntVar(nil, r.header(), binlog.InsertID, d.InsertID)
 	}
 	var s summary
 	switch q := d.Tree.(type) {
@@ -119,7 +126,11 @@ func (r *Recorder) definitionContext(d *Definition) []byte {
 	case *ast.CreateEvent:
 		s.addExprs(q.At, q.Every, q.Starts, q.Ends)
 	}
-	return r.appendUserVariables(appendSettings(nil, r.header(), r.unusualSettings(s.traits, create)), s.variables)
+	settings := r.unusualSettings(s.traits, create)
+	if alter != nil {
+		settings = r.appendExceededPacket(settings)
+	}
+	return r.appendUserVariables(appendSettings(events, r.header(), settings), s.variables)
 }
 
 // WriteDefinition logs a statement that has done its work. If the statement has an intent, its event is synced and

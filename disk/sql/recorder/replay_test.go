@@ -51,6 +51,7 @@ func TestReplayStoresTheSameRows(t *testing.T) {
 		"binary default":           "CREATE TABLE u (n INT, b BINARY(2) DEFAULT 0xe95c); SET NAMES latin1, binlog_format = ROW; CREATE TABLE w SELECT * FROM u; SET binlog_format = STATEMENT; INSERT INTO w (n) VALUES (1)",
 		"emoji default":            "CREATE TABLE u (n INT, c CHAR(4) CHARSET utf8mb4 DEFAULT 0xf09f90bc); SET NAMES latin1, binlog_format = ROW; CREATE TABLE w SELECT * FROM u; SET binlog_format = STATEMENT; INSERT INTO w (n) VALUES (1)",
 		"insert_id in ALTER":       "ALTER TABLE t ADD PRIMARY KEY (n); SET insert_id = 50; ALTER TABLE t ADD id SERIAL",
+		"counter in ALTER":         "CREATE TABLE u (id INT AUTO_INCREMENT PRIMARY KEY); INSERT INTO u VALUES (1), (2); BEGIN; INSERT INTO u VALUES (9); ROLLBACK; ALTER TABLE u MODIFY id INT, ADD other SERIAL",
 		"second IS NULL":           autoIsNull + "INSERT INTO u (n) VALUES (1); SELECT n FROM u WHERE id IS NULL; DELETE FROM u WHERE id IS NULL",
 		"IS NULL with the ID":      autoIsNull + "INSERT INTO u (n) VALUES (7); SELECT n FROM u WHERE id IS NULL; UPDATE u SET n = LAST_INSERT_ID() WHERE id IS NULL",
 		"IS NULL after rows":       autoIsNull + "SET binlog_format = MIXED; INSERT INTO u (n) VALUES (LENGTH(UUID())); DELETE FROM u WHERE id IS NULL",
@@ -140,6 +141,22 @@ func TestReplayResolvesOffsetsInTheWritersZone(t *testing.T) {
 		if replayed, err := s.replayInto(t, other.Server); err != nil || replayed != content(t, s.Server) {
 			t.Errorf("%s: %v\n%s", definition, err, replayed)
 		}
+	}
+}
+
+func TestReplayUsesTheWritersLimits(t *testing.T) {
+	const table, long = "CREATE TABLE u (n INT PRIMARY KEY, v BLOB); ", "INT AS (LENGTH(REPEAT('x', n))) STORED"
+	for name, statements := range map[string]string{
+		"INSERT":               "CREATE TABLE u (n INT, g " + long + "); INSERT INTO u (n) VALUES (9000)",
+		"ALTER":                table + "INSERT INTO u VALUES (9000, ''); ALTER TABLE u ADD g " + long,
+		"ALTER with insert_id": table + "INSERT INTO u VALUES (1, ''); SET insert_id = 5, default_week_format = 1; ALTER TABLE u ADD id SERIAL, ADD w INT AS (WEEK(20080220 + n)) STORED",
+		"UNCOMPRESS":           table + "SET @a = REPEAT('x', 1500); INSERT INTO u VALUES (1, UNCOMPRESS(COMPRESS(HEX(@a))))",
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := start(t, diotest.New(), "max_allowed_packet", "2048")
+			must(t, connect(t, s.Server, "test"), statements)
+			s.expectReplayable(t)
+		})
 	}
 }
 
@@ -235,6 +252,7 @@ func FuzzLoggedBindings(f *testing.F) {
 func TestDefinitionsLogOnlyTheVariablesThatTheyUse(t *testing.T) {
 	c := connect(t, start(t, diotest.New()).Server, "test")
 	must(t, c, `SET default_week_format = 2, old_passwords = 1, @n = 3, @body = 4; CREATE TABLE identified_weekly (n INT); TRUNCATE identified_weekly;
+		CREATE TABLE p (n INT) PARTITION BY KEY (n); DO REPEAT('x', 1 << 30); ALTER TABLE p TRUNCATE PARTITION p0;
 		CREATE EVENT e ON SCHEDULE EVERY @n DAY DO DO @body`)
 	if events := sqltest.Run(c, "SHOW BINLOG EVENTS"); strings.Count(events, "User var") != 1 || !strings.Contains(events, "@`n`=3") {
 		t.Error(events)

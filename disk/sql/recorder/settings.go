@@ -49,6 +49,14 @@ func (r *Recorder) unusualSettings(t traits, create *ast.CreateTable) (list []by
 	return list
 }
 
+// appendExceededPacket adds max_allowed_packet to a list if a result has exceeded it.
+func (r *Recorder) appendExceededPacket(list []byte) []byte {
+	if !r.session.ExceededPacket {
+		return list
+	}
+	return fmt.Appendf(list, " max_allowed_packet=%d", r.session.Limits.MaxAllowedPacket)
+}
+
 func appendSettings(dst []byte, h binlog.Header, list []byte) []byte {
 	if len(list) == 0 {
 		return dst

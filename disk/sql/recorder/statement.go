@@ -522,9 +522,7 @@ func (r *Recorder) textEvents() []byte {
 		events = binlog.AppendIntVar(events, u.header, binlog.InsertID, u.insertID)
 	}
 	events = append(slices.Grow(events, len(u.context)+len(u.query.Text)), u.context...)
-	if r.session.ExceededPacket {
-		events = appendSettings(events, u.header, fmt.Appendf(nil, " max_allowed_packet=%d", r.session.Limits.MaxAllowedPacket))
-	}
+	events = appendSettings(events, u.header, r.appendExceededPacket(nil))
 	h := u.header
 	if traits&usesThread != 0 {
 		h.Flags |= binlog.FlagThreadSpecific
