@@ -1,6 +1,7 @@
 package programs
 
 import (
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -214,6 +215,28 @@ func TestScheduleTimeInAChangeOfTheClocks(t *testing.T) {
 		}
 		if got := timeOf(&c.local, zone).UTC().Format("15:04"); got != c.want {
 			t.Errorf("%s: %s UTC, want %s", c.zone, got, c.want)
+		}
+	}
+}
+
+func TestStoredEventBody(t *testing.T) {
+	for _, c := range []struct{ writer, client, body, bodyUTF8, want string }{
+		{"MySQL", "utf8", `DO 'it''s \\', _binary'x'`, `DO 'it's \', 'x'`, `DO 'it''s \\', _binary'x'`},
+		{"MySQL", "latin1", "DO '\xe9'''", "DO 'é''", "DO 'é'''"},
+		{"1.0.0-rc1", "latin1", "DO 'é'", "DO 'é'", "DO 'é'"},
+	} {
+		columns, _, _ := strings.Cut(strings.TrimPrefix(SelectEvents, "SELECT "), " FROM ")
+		cells := map[string]string{"body": c.body, "body_utf8": c.bodyUTF8, "character_set_client": c.client, "collation_connection": "utf8_bin", "db_collation": "utf8_bin"}
+		var row []values.Value
+		for column := range strings.SplitSeq(columns, ",") {
+			row = append(row, values.OfString([]byte(cells[column])))
+		}
+		d := EventFromRow(row)
+		if d.Body != c.want {
+			t.Errorf("the body that %s stored for %s is read as %q, want %q", c.writer, c.client, d.Body, c.want)
+		}
+		if stored := d.literals()[2]; c.writer == "MySQL" && stored != quoteString(c.body) {
+			t.Errorf("the body %q is stored again as %q", c.body, stored)
 		}
 	}
 }

@@ -13,8 +13,8 @@ import (
 )
 
 // SelectEvents is the query whose rows EventFromRow accepts.
-const SelectEvents = "SELECT db,name,body_utf8,definer,execute_at,interval_value,interval_field,created,modified,last_executed,starts,ends,status," +
-	"on_completion,sql_mode+0,comment,originator,time_zone,character_set_client,collation_connection,db_collation FROM mysql.event"
+const SelectEvents = "SELECT db,name,body,definer,execute_at,interval_value,interval_field,created,modified,last_executed,starts,ends,status," +
+	"on_completion,sql_mode+0,comment,originator,time_zone,character_set_client,collation_connection,db_collation,body_utf8 FROM mysql.event"
 
 // EventFromRow builds an event from a row of mysql.event, which stores the schedule in UTC.
 func EventFromRow(row []values.Value) *EventDefinition {
@@ -26,7 +26,7 @@ func EventFromRow(row []values.Value) *EventDefinition {
 	d := &EventDefinition{
 		Attributes: Attributes{Definer: t(3), Mode: eval.Mode(row[14].Uint()), Client: collation.DefaultOf(t(18)), Connection: collation.ByName(t(19)),
 			SchemaCollation: collation.ByName(t(20)), Created: when(7, time.Local), Modified: when(8, time.Local)},
-		Schema: t(0), Name: t(1), Body: t(2), Every: int(row[5].Int()), Status: t(12), Preserve: t(13) == "PRESERVE", Comment: []byte(t(15)),
+		Schema: t(0), Name: t(1), Body: storedBody(t(2), t(21), t(18)), Every: int(row[5].Int()), Status: t(12), Preserve: t(13) == "PRESERVE", Comment: []byte(t(15)),
 		Originator: uint32(row[16].Uint()), Zone: t(17),
 	}
 	if unit := slices.Index(unitNames[:], t(6)); unit > 0 {
@@ -79,7 +79,7 @@ func (d *EventDefinition) literals() []string {
 		}
 		return quoteString(t.UTC().Format(time.DateTime))
 	}
-	return []string{quoteString(d.Schema), quoteString(d.Name), quoteString(d.Body), quoteString(d.Definer), utc(d.At), every, unit,
+	return []string{quoteString(d.Schema), quoteString(d.Name), quoteString(ToClient(d.Body, d.Client)), quoteString(d.Definer), utc(d.At), every, unit,
 		quoteString(d.Created.Local().Format(time.DateTime)), quoteString(d.Modified.Local().Format(time.DateTime)), utc(d.LastExecuted), utc(d.Starts), utc(d.Ends),
 		quoteString(d.Status), quoteString(completion), quoteString(storedMode(d.Mode)), quoteString(string(d.Comment)), strconv.Itoa(int(d.Originator)), quoteString(d.Zone),
 		quoteString(client), quoteString(connection), quoteString(schemas), quoteString(d.Body)}

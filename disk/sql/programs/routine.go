@@ -148,16 +148,21 @@ func RoutineFromRow(row []values.Value) *Routine {
 		at, _ := time.ParseInLocation(time.DateTime, t(i), time.Local)
 		return at
 	}
-	body := t(8)
-	if body != t(17) { // version 0.3.0 stored the body in UTF-8, like body_utf8
-		body = FromClient(body, collation.DefaultOf(t(14)))
-	}
 	return &Routine{
 		Attributes: Attributes{Definer: t(9), Mode: eval.Mode(row[12].Uint()), Client: collation.DefaultOf(t(14)), Connection: collation.ByName(t(15)),
 			SchemaCollation: collation.ByName(t(16)), Created: when(10), Modified: when(11)},
-		Schema: t(0), Name: t(1), Function: t(2) == "FUNCTION", Parameters: t(6), Returns: t(7), Body: body, Comment: t(13),
+		Schema: t(0), Name: t(1), Function: t(2) == "FUNCTION", Parameters: t(6), Returns: t(7), Body: storedBody(t(8), t(17), t(14)), Comment: t(13),
 		Options: ast.RoutineOptions{Data: strings.ReplaceAll(t(3), "_", " "), Deterministic: t(4) == "YES", Security: t(5)},
 	}
+}
+
+// storedBody returns the body of a stored routine or event in UTF-8. The column body_utf8 is not valid SQL, because MySQL
+// removes escapes and introducers from its literals.
+func storedBody(body, bodyUTF8, clientCharset string) string {
+	if body == bodyUTF8 { // earlier releases stored UTF-8 in both columns
+		return body
+	}
+	return FromClient(body, collation.DefaultOf(clientCharset))
 }
 
 // ReplaceSQL returns the statement that stores the routine in mysql.proc.
