@@ -3,6 +3,7 @@ package sqlshard
 import (
 	"context"
 	"errors"
+	"fmt"
 	"strings"
 	"sync"
 	"testing"
@@ -222,6 +223,29 @@ func TestEventsSurviveATransfer(t *testing.T) {
 		c.transfer(c.followers()[0])
 		elapse(10 * time.Second)
 		c.wantEverywhere("SELECT GROUP_CONCAT(n ORDER BY n), (SELECT COUNT(*) FROM information_schema.events) FROM d.ran", "1,2,3,4,5,6,7 1")
+	})
+}
+
+// A leader that has just lost its majority must not record an execution, because it cannot run the event.
+func TestEventsSurviveTheLossOfTheMajority(t *testing.T) {
+	simulate(t, 3, func(c *cluster) {
+		for _, n := range c.nodes {
+			c.check(n.Server().Variables().Configure("event_scheduler", "ON"))
+		}
+		c.run("CREATE DATABASE d; CREATE TABLE d.ran (n INT)")
+		for n, schedule := range []string{"AT", "EVERY 1 DAY STARTS"} {
+			followers, due := c.followers(), time.Now().Truncate(time.Second).Add(3*time.Second)
+			c.run(fmt.Sprintf("CREATE EVENT d.e%d ON SCHEDULE %s FROM_UNIXTIME(%d) DO INSERT INTO d.ran VALUES (%[1]d)", n, schedule, due.Unix()))
+			elapse(time.Until(due) - 100*time.Millisecond)
+			c.isolate(followers[0], true)
+			c.isolate(followers[1], true)
+			elapse(5 * time.Second)
+			c.isolate(followers[0], false) // only the old leader's log can win
+			c.leader()
+			c.isolate(followers[1], false)
+			elapse(10 * time.Second)
+		}
+		c.wantEverywhere("SELECT GROUP_CONCAT(n ORDER BY n), (SELECT GROUP_CONCAT(name) FROM mysql.event) FROM d.ran", "0,1 e1")
 	})
 }
 

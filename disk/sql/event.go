@@ -80,7 +80,10 @@ func (s schemaChange) alterEvent(q *ast.CreateEvent, schema string) error {
 	}
 	since := s.realStartTime()
 	if q.At != nil || q.Every != nil {
-		changed.Zone, changed.LastExecuted = s.variables.Text("time_zone"), time.Time{}
+		changed.Zone = s.variables.Text("time_zone")
+		if q.At != nil { // a recurring event keeps its last execution, or it could run again in the same second
+			changed.LastExecuted = time.Time{}
+		}
 		if changed.IsExpired(s.evalSession.Now) {
 			if !changed.Preserve {
 				return errno.New(errno.EventCannotAlterInThePast)
@@ -197,11 +200,19 @@ func (s *Server) applyEventScheduler() {
 // StoreEvent runs a statement that changes mysql.event.
 func (s *Server) StoreEvent(statement string) error { return s.writeSystemTable("event", statement) }
 
-// LockEvents runs a change on behalf of the scheduler, and blocks event DDL in the meantime.
+// LockEvents runs a change on behalf of the scheduler, and blocks event DDL in the meantime. A leader first confirms that
+// it has a majority. Otherwise it would record an execution that it cannot run, and that the next term would skip.
 func (s *Server) LockEvents(change func() error) error {
 	return s.withInternalSession(func(own *Session) error {
 		return own.runAsStatement([]byte("event scheduler"), func() error {
-			return own.locks.changeCatalog(programsLock, func() error { return s.replicateSystemWrites(change) })
+			return own.locks.changeCatalog(programsLock, func() error {
+				if s.replica != nil {
+					if err := s.replica.confirmMajority(); err != nil {
+						return err
+					}
+				}
+				return s.replicateSystemWrites(change)
+			})
 		})
 	})
 }

@@ -73,3 +73,63 @@ func TestEventsMissNoExecution(t *testing.T) {
 		expectAnswers(t, root, "SELECT n FROM d.t", "ok 1; 2; 3")
 	})
 }
+
+// withScheduler runs a test in virtual time, on a server that has accounts, the table d.t and a running event scheduler.
+// The function `run` executes statements as root, and then lets a minute pass.
+func withScheduler(t *testing.T, test func(t *testing.T, root *sql.Session, run func(statements ...string))) {
+	synctest.Test(t, func(t *testing.T) {
+		server, err := sql.Open(sqltest.New())
+		if err == nil {
+			err = server.OpenAccounts(true)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer server.Close()
+		root, err := connected(server, "root", server.NextID())
+		if err != nil {
+			t.Fatal(err)
+		}
+		server.RunEvents(func(text string) { t.Error(text) })
+		run := func(statements ...string) {
+			t.Helper()
+			for _, statement := range statements {
+				expectAnswers(t, root, statement, "ok")
+			}
+			<-time.After(time.Minute) // virtual time
+		}
+		run("CREATE DATABASE d", "CREATE TABLE d.t (n INT)", "SET GLOBAL event_scheduler = ON")
+		test(t, root, run)
+	})
+}
+
+func TestEventIsNoConnectionOfItsDefiner(t *testing.T) {
+	withScheduler(t, func(t *testing.T, root *sql.Session, run func(...string)) {
+		run("GRANT ALL ON d.* TO hourly@localhost WITH MAX_CONNECTIONS_PER_HOUR 1", "GRANT ALL ON d.* TO single@localhost WITH MAX_USER_CONNECTIONS 1",
+			"CREATE DEFINER = hourly@localhost EVENT d.a ON SCHEDULE EVERY 1 SECOND ENDS NOW() + INTERVAL 2 SECOND DO INSERT INTO d.t VALUES (1)",
+			"CREATE DEFINER = single@localhost EVENT d.b ON SCHEDULE EVERY 1 SECOND ENDS NOW() + INTERVAL 2 SECOND DO BEGIN DO SLEEP(5); INSERT INTO d.t VALUES (2); END")
+		expectAnswers(t, root, "SELECT n, COUNT(*) FROM d.t GROUP BY n", "ok 1|3; 2|3")
+	})
+}
+
+func TestNewIntervalDoesNotRepeatAnExecution(t *testing.T) {
+	withScheduler(t, func(t *testing.T, root *sql.Session, run func(...string)) {
+		run(`CREATE EVENT d.e ON SCHEDULE EVERY 1 DAY DO BEGIN
+			INSERT INTO d.t VALUES (1);
+			IF (SELECT COUNT(*) FROM d.t) < 9 THEN ALTER EVENT d.e ON SCHEDULE EVERY 45 SECOND; END IF;
+		END`)
+		expectAnswers(t, root, "SELECT COUNT(*) FROM d.t", "ok 2")
+		run("ALTER EVENT d.e ON SCHEDULE AT NOW() DO DELETE FROM d.t")
+		expectAnswers(t, root, "SELECT COUNT(*) FROM d.t", "ok 0")
+	})
+}
+
+func TestStoppedSchedulerStartsNoEventThatWaitedForALock(t *testing.T) {
+	withScheduler(t, func(t *testing.T, root *sql.Session, run func(...string)) {
+		run("CREATE EVENT d.e ON SCHEDULE AT NOW() + INTERVAL 1 SECOND DO INSERT INTO d.t VALUES (1)", "FLUSH TABLES WITH READ LOCK")
+		run("SET GLOBAL event_scheduler = OFF", "UNLOCK TABLES")
+		expectAnswers(t, root, "SELECT COUNT(*) FROM d.t", "ok 0")
+		run("SET GLOBAL event_scheduler = ON")
+		expectAnswers(t, root, "SELECT COUNT(*) FROM d.t", "ok 1")
+	})
+}

@@ -9,9 +9,10 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/variables"
 )
 
-// countConnection counts a new connection against the resource limits of its account.
+// countConnection counts a new connection against the resource limits of its account. The limits do not apply to
+// the session of an event.
 func (s *Server) countConnection(c *Client, v *variables.Session) (*accounts.Usage, error) {
-	if a := s.accounts.Load(); a != nil && !c.AllPrivileges {
+	if a := s.accounts.Load(); a != nil && !c.AllPrivileges && !c.runsEvent {
 		if login := a.Account(c.AccountUser, c.AccountHost); login != nil {
 			v.MaxUserConnections = uint64(login.UserConnectionsMax)
 			most, _ := strconv.ParseUint(s.variables.Text("max_user_connections"), 10, 32)

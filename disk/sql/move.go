@@ -175,7 +175,7 @@ func (s *Session) passGateOf(database string) error {
 
 // holdsEvents reports whether the events of a database must not start on this server now.
 func (s *Server) holdsEvents(database string) bool {
-	if s.replica != nil && s.replica.isDraining() { // the next leader runs them
+	if r := s.replica; r != nil && (r.isDraining() || r.Term() == 0) { // the next leader runs them
 		return true
 	}
 	if s.variables.Text("super_read_only") == "ON" { // the scheduler is stopping

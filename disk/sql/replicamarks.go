@@ -33,14 +33,20 @@ type leaderMarks struct {
 
 func newMarkID() uint64 { return rand.Uint64() | 1 }
 
-// setMark marks the directory. It first commits an empty entry to confirm the leadership, because the lease may be a
-// second old. The check is worthwhile: if the statement's entry were lost after the work, the whole directory would
-// have to be copied again.
+// confirmMajority commits an empty entry to confirm the leadership, because the lease may be a second old.
+func (r *Replica) confirmMajority() error {
+	err := r.log.Binlog().Write(&binlog.Group{})
+	if errors.Is(err, disk.ErrCommitUnknown) {
+		return ErrNotLeader
+	}
+	return err
+}
+
+// setMark marks the directory. It first confirms the leadership. The check is worthwhile: if the statement's entry were
+// lost after the work, the whole directory would have to be copied again.
 func (rs *replicaSession) setMark(id *uint64, in *binlog.Intent) error {
 	if *id == 0 {
-		if err := rs.log.Binlog().Write(&binlog.Group{}); errors.Is(err, disk.ErrCommitUnknown) {
-			return ErrNotLeader
-		} else if err != nil {
+		if err := rs.confirmMajority(); err != nil {
 			return err
 		}
 		*id = newMarkID()

@@ -218,8 +218,8 @@ const idleSleep = 24 * time.Hour
 const clockSleep = 5 * time.Second
 
 // A Claim records the execution of a due event, and returns the updated definition to store. It returns nil if the
-// event has been changed, claimed or put on hold meanwhile. The result `last` means that the event must be dropped
-// after this execution.
+// event has been changed, claimed or put on hold meanwhile, or if the scheduler has been stopped. The result `last`
+// means that the event must be dropped after this execution.
 type Claim func() (d *EventDefinition, last bool)
 
 // Serve calls the callback `turn` for each event that becomes due, until the channel `stop` is closed. The callback
@@ -244,18 +244,25 @@ func (e *EventQueue) Serve(stop <-chan struct{}, turn func(Claim)) {
 			timer.Stop()
 		case <-timer.C:
 			if next != nil && !time.Now().Before(next.at) {
-				e.start(next, turn)
+				e.start(next, stop, turn)
 			}
 		}
 	}
 }
 
-func (e *EventQueue) start(next *queuedEvent, turn func(Claim)) {
+func (e *EventQueue) start(next *queuedEvent, stop <-chan struct{}, turn func(Claim)) {
 	defer e.Begin(next.Schema)() // count the execution before calling Holds, so that IsRunning cannot miss it
 	if e.holds(next.Schema) {
 		return
 	}
-	turn(func() (*EventDefinition, bool) { return e.markExecuted(next, time.Now()) })
+	turn(func() (*EventDefinition, bool) {
+		select {
+		case <-stop: // `turn` may have waited for a lock
+			return nil, false
+		default:
+			return e.markExecuted(next, time.Now())
+		}
+	})
 }
 
 // markExecuted records an execution and reschedules the event. It returns nil if the event has been changed or
