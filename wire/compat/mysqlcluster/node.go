@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -183,8 +184,20 @@ func (n *Node) Log() string {
 	return string(text)
 }
 
+var foundDifference = regexp.MustCompile(`\b[1-9]\d* (are different|difference)`)
+
 // TryOrder runs `panda cluster` with the given arguments on the node's host, and returns the command's standard output.
-func (n *Node) TryOrder(args ...string) (string, error) {
+// It repeats a `slots --check` that a restarted node has refused, unless that check has already repaired something.
+func (n *Node) TryOrder(args ...string) (out string, err error) {
+	n.t.Helper()
+	testenv.Await(n.t, "the voters to register a restarted node", func() bool {
+		out, err = n.runOrder(args)
+		return err == nil || !strings.Contains(err.Error(), "not yet decided which copies are current") || foundDifference.MatchString(out)
+	})
+	return out, err
+}
+
+func (n *Node) runOrder(args []string) (string, error) {
 	var stdout, stderr bytes.Buffer
 	cmd := n.cluster.Command(n.Number, n.Binary, append([]string{"cluster", "--at", n.localAddress(adminPort)}, args...)...)
 	cmd.Stdout, cmd.Stderr = &stdout, &stderr
