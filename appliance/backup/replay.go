@@ -108,7 +108,7 @@ func (r *restorer) replay(s *ShardTables, log *shardLog, clustered bool) error {
 		}
 		ordered = true
 	}, EventStates: log.events}
-	err := mysqld.Replay(filepath.Join(r.staging, folderOfShard(s.Shard)), options, func(replayer *sql.Replayer) error {
+	err := mysqld.Replay(filepath.Join(r.staging, folderOfShard(s.Shard)), filepath.Join(r.staging, tablesDir), options, func(replayer *sql.Replayer) error {
 		l.replayer = replayer
 		err := l.playFiles()
 		if err == nil && l.unsure && log.unsampled != "" {

@@ -15,13 +15,14 @@ import (
 )
 
 // Replay opens a data directory without listening on any port, and calls `apply` to replay binary log events into it.
-func Replay(dataDir string, o sql.ReplayOptions, apply func(*sql.Replayer) error) (err error) {
+// An empty directory is initialized with the personality of homeDir.
+func Replay(dataDir, homeDir string, o sql.ReplayOptions, apply func(*sql.Replayer) error) (err error) {
 	o.Settings.DefaultEngine = cmp.Or(o.Settings.DefaultEngine, "InnoDB")
 	options := []string{"--no-defaults", "--datadir=" + dataDir, "--skip-networking", "--event-scheduler=OFF", "--max-allowed-packet=1G", "--innodb-flush-log-at-trx-commit=2"}
 	if o.Settings.FoldsNames {
 		options = append(options, "--lower-case-table-names=1")
 	}
-	c, exit := Read(options)
+	c, exit := Read(WithVersionOf(options, homeDir))
 	if exit != nil {
 		return errors.New(strings.TrimSpace(exit.Stderr))
 	}
