@@ -14,6 +14,7 @@ import (
 	"github.com/pandabeardb/panda/disk/frm"
 	"github.com/pandabeardb/panda/disk/sql/accounts"
 	"github.com/pandabeardb/panda/disk/sql/ast"
+	"github.com/pandabeardb/panda/disk/sql/ddl"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/mdl"
 	"github.com/pandabeardb/panda/disk/sql/parser"
@@ -161,7 +162,7 @@ func (l *sessionLog) describe(statement ast.Statement, parameters []values.Value
 			d.intent.Remedy = remedyDrop
 		}
 		if q.Like != nil && isUnknownToSlaves(q.Like) {
-			d.SetGenerated(l.createText(q, s.tempTables[tempKey(s.resolveSchema(q.Like.Schema), q.Like.Name)].Table, nil))
+			d.SetGenerated(l.likeText(q, s.tempTables[tempKey(s.resolveSchema(q.Like.Schema), q.Like.Name)].Table))
 		}
 	case *ast.AlterTable:
 		if isUnknownToSlaves(q.Table) {
@@ -457,6 +458,13 @@ func (l *sessionLog) DefinitionOf(source *planner.Source) (text []byte, newRules
 		details, _ = d.Details()
 	}
 	return l.createText(l.ddl.create, source.Table, details), l.ddl.NewRules
+}
+
+// likeText is createText for the table that CREATE TABLE … LIKE makes from a model.
+func (l *sessionLog) likeText(q *ast.CreateTable, model *disk.Table) []byte {
+	t := *model
+	t.Name, t.Checks = q.Table.Name, ddl.RenumberChecks(t.Checks)
+	return l.createText(q, &t, nil)
 }
 
 // createText returns a CREATE TABLE statement for a definition whose source is not available on slaves. If the original

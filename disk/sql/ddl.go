@@ -413,7 +413,7 @@ func (s schemaChange) findLike(q *ast.CreateTable) (*planner.Source, error) {
 	case model.View != nil:
 		return nil, errno.New(errno.WrongObject, model.Schema, model.Name, "BASE TABLE")
 	case model.Rows == nil && s.binlog != nil && s.binlog.ddl != nil: // this shard's slaves do not have the LIKE table
-		s.binlog.ddl.SetGenerated(s.binlog.createText(q, model.Table, nil))
+		s.binlog.ddl.SetGenerated(s.binlog.likeText(q, model.Table))
 	}
 	return model, nil
 }
@@ -493,8 +493,8 @@ func (s schemaChange) buildDefinition(schema string, q *ast.CreateTable, model *
 	}
 	if model != nil {
 		d = ddl.BuilderFrom(model.Table, nil, given)
-		d.Table.Schema, d.Table.Name = schema, q.Table.Name
-		if d.RenumberChecks(); model.Schema == infoschema.Schema && len(d.Table.Indexes) > 1 {
+		d.Table.Schema, d.Table.Name, d.Table.Checks = schema, q.Table.Name, ddl.RenumberChecks(d.Table.Checks)
+		if model.Schema == infoschema.Schema && len(d.Table.Indexes) > 1 {
 			d.Table.Indexes = d.Table.Indexes[:1] // as in the releases that may repeat this statement
 		}
 		for i := 0; i < len(d.Table.Columns) && model.Schema == infoschema.Schema && !q.Temporary; i++ {

@@ -43,11 +43,13 @@ func (d *Builder) addChecks(last *int, checks ...ast.Check) error {
 	return nil
 }
 
-// RenumberChecks gives all CHECK constraints generated names, for CREATE TABLE … LIKE.
-func (d *Builder) RenumberChecks() {
-	for i := range d.Table.Checks {
-		d.Table.Checks[i].Name, d.Table.Checks[i].AfterTable = checkInfix+strconv.Itoa(i+1), true
+// RenumberChecks returns a copy of CHECK constraints with generated names, for CREATE TABLE … LIKE.
+func RenumberChecks(checks []disk.CheckConstraint) []disk.CheckConstraint {
+	checks = slices.Clone(checks)
+	for i := range checks {
+		checks[i].Name, checks[i].AfterTable = checkInfix+strconv.Itoa(i+1), true
 	}
+	return checks
 }
 
 // finishChecks validates the CHECK constraints, and sorts them by name.

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -111,6 +112,37 @@ func TestBackupHoldsAShardThatIsCreatedMeanwhile(t *testing.T) {
 	restored := startRestored(t, wait())
 	restored.Order("init", "--mysql")
 	expect(t, restored, "SELECT id FROM tenant.t", "7")
+}
+
+// The archive has only the log of a shard that is newer than the full copy. That log also lacks the models of CREATE TABLE … LIKE.
+func TestArchiveRestoresANewShard(t *testing.T) {
+	archive, data := filepath.Join(t.TempDir(), "archive"), t.TempDir()
+	n := Start(t, Options{Nodes: 1, Loopback: true, Args: func(int) []string {
+		return []string{"--data", data, "--archive", archive, "--mysql-version", "8.4"}
+	}}).Nodes[0]
+	n.Order("spread", "tenant", "--shards", "1")
+	testenv.Await(t, "a full copy with the pattern", func() bool {
+		manifests, _ := filepath.Glob(filepath.Join(archive, "tables/*/BACKUP"))
+		return slices.ContainsFunc(manifests, func(path string) bool {
+			content, _ := os.ReadFile(path)
+			return strings.Contains(string(content), `"tenant"`)
+		})
+	})
+	n.Must("CREATE DATABASE shop; CREATE TABLE shop.model (n INT CHECK (n < 9), CONSTRAINT positive CHECK (n > 0))")
+	n.Must("CREATE DATABASE tenant; CREATE TABLE tenant.a LIKE shop.model; CREATE TABLE tenant.b LIKE shop.model")
+	n.Must("ALTER TABLE tenant.b DROP CHECK b_chk_1; CREATE TABLE tenant.last (s TEXT, FULLTEXT (s))")
+	until := time.Now().Truncate(time.Second).Add(time.Second).Format(time.RFC3339)
+	testenv.Await(t, "a restore", func() bool {
+		out, err := n.cluster.Command(n.Number, n.Binary, "restore", archive, "--only", "tables", "--data", filepath.Join(t.TempDir(), "d"), "--until", until).CombinedOutput()
+		if strings.Contains(string(out), "on query") {
+			t.Fatalf("%s", out)
+		}
+		return err == nil
+	})
+	restored := startRestored(t, archive, "--until", until)
+	restored.Order("init", "--mysql")
+	const read = "SHOW CREATE TABLE tenant.a; SHOW CREATE TABLE tenant.b; SHOW CREATE TABLE tenant.last"
+	expect(t, restored, read, n.Query(read))
 }
 
 func TestRestoredShardsBeforeInit(t *testing.T) {
