@@ -3,6 +3,7 @@ package sql
 import (
 	"context"
 
+	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 )
 
@@ -75,6 +76,23 @@ func (s *Server) shardOf(database string) int {
 func (s *Session) checkOwnDatabase(name string) error {
 	if !s.seesAllDatabases() && !s.server.ownsDatabase(name) {
 		return errno.New(errno.NotSupportedYet, "creating a database of another shard from an event")
+	}
+	return nil
+}
+
+// checkEventStays refuses an event's statement that names a database of another shard. Dynamic SQL escapes the check of
+// CREATE EVENT, and DROP … IF EXISTS would do nothing here without an error.
+func checkEventStays(s *Session, statement ast.Statement) error {
+	if !s.client.runsEvent || s.server.cluster == nil || !s.server.placement().HasPatterns() {
+		return nil
+	}
+	c := &nameCollector{current: s.schema}
+	c.visit(statement)
+	c.finish(statement)
+	for _, name := range c.databases {
+		if name != "" && !s.server.isVirtual(name) && !s.server.ownsDatabase(name) {
+			return errno.New(errno.NotSupportedYet, "an event that uses "+name+", which is in another shard")
+		}
 	}
 	return nil
 }

@@ -20,6 +20,8 @@ func (s *Session) authorizeAndRun(statement ast.Statement, parameters []values.V
 		if err := s.route.admit(statement, parameters); err != nil {
 			return err
 		}
+	} else if err := checkEventStays(s, statement); err != nil {
+		return err
 	}
 	if err := s.checkVirtualWrite(statement); err != nil {
 		return err

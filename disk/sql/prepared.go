@@ -69,6 +69,8 @@ func (s *Session) prepare(text []byte) (*Prepared, error) {
 		if err := s.route.place(statement, nil, false); err != nil {
 			return nil, err
 		}
+	} else if err := checkEventStays(s, statement); err != nil {
+		return nil, err
 	}
 	if err := s.authorize(statement); err != nil {
 		return nil, err

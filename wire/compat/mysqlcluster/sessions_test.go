@@ -156,3 +156,17 @@ func testDump(t *testing.T, n *Node) {
 		}
 	}
 }
+
+func TestEventCannotUseAnotherShard(t *testing.T) {
+	n := startWithTarget(t, Options{Nodes: 1, Loopback: true}).Nodes[0]
+	n.Must("CREATE TABLE first.t (id INT); CREATE DATABASE jobs; CREATE TABLE jobs.log (id SERIAL, result TEXT); SET GLOBAL event_scheduler = ON")
+	n.Must(`CREATE PROCEDURE jobs.run(statement TEXT) BEGIN
+		DECLARE EXIT HANDLER FOR 1235 INSERT log (result) VALUES ('refused');
+		DECLARE EXIT HANDLER FOR SQLEXCEPTION INSERT log (result) VALUES ('failed');
+		SET @s = statement; PREPARE s FROM @s; EXECUTE s; INSERT log (result) VALUES ('done'); END`)
+	n.Must(`CREATE EVENT jobs.e ON SCHEDULE AT NOW() DO BEGIN
+		CALL run('DROP TABLE IF EXISTS first.t'); CALL run('DROP DATABASE IF EXISTS first'); CALL run('DELETE FROM first.t');
+		CALL run('CREATE TABLE jobs.copy LIKE first.t'); CALL run('SELECT COUNT(*) FROM information_schema.tables INTO @n'); END`)
+	testenv.Await(t, "the event", func() bool { return n.Query("SELECT COUNT(*) FROM jobs.log") == "5" })
+	expect(t, n, "SELECT GROUP_CONCAT(result ORDER BY id) FROM jobs.log", "refused,refused,refused,done,done")
+}
