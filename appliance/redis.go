@@ -195,7 +195,7 @@ func (p *redisPart) newSnapshot() func() (<-chan error, error) {
 func (p *redisPart) newFollower() *migration.Follower {
 	c := &p.config.Redis
 	text := c.Settings.Text
-	f := &migration.Follower{SyncLog: p.newLogSync(), Spool: ".", Note: func(text string) { p.log.Info("[replication] " + text) }}
+	f := &migration.Follower{SyncLog: p.newLogSync(), Spool: ".", Note: func(text string) { p.log.Warn("[replication] " + text) }}
 	f.BeginLoad, f.EndLoad = p.beginLoad, p.endLoad
 	for _, l := range c.Listeners {
 		f.Port = l.Port

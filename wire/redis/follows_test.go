@@ -49,6 +49,8 @@ func TestMasterChangeAppliesToExpiredKey(t *testing.T) {
 	if got := c.call("ttl", "session"); got != ":30\r\n" {
 		t.Errorf("TTL: %q", got)
 	}
+	follower.expect(":1", "pexpireat", "session", "1800000000100")
+	follower.expect(":1800000000100", "pexpiretime", "session")
 }
 
 // Masters before Redis 5 send scripts instead of their effects.
@@ -123,6 +125,53 @@ func TestMastersExactTrimHasALimit(t *testing.T) {
 		master.expect("$3 "+id, "xadd", "s", "maxlen", "=", "3", "limit", "1", id, "a", "b")
 	}
 	master.expect(":2", "xtrim", "s", "minid", "=", "4-0", "limit", "1")
+}
+
+// Redis 7.0 and 7.2 log only this XCLAIM for an entry that XREADGROUP delivers.
+func TestLoggedReadLowersTheLag(t *testing.T) {
+	c := newRig(t).as72().dial()
+	for _, id := range []string{"1-0", "2-0", "3-0", "4-0"} {
+		c.call("xadd", "s", id, "a", "b")
+	}
+	c.expect("+OK", "xgroup", "create", "s", "g", "0", "entriesread", "0")
+	for _, id := range []string{"1-0", "2-0", "2-0", "3-0"} {
+		c.call("xclaim", "s", "g", "c", "0", id, "time", "5", "retrycount", "1", "force", "justid", "lastid", id)
+	}
+	if got := c.call("xinfo", "groups", "s"); !strings.HasSuffix(got, "entries-read\r\n:3\r\n$3\r\nlag\r\n:1\r\n") {
+		t.Errorf("%q", got)
+	}
+}
+
+func TestAcceptedLibraryMayLoadSlowly(t *testing.T) {
+	defer func(was time.Duration) { newLibraryTime = was }(newLibraryTime)
+	newLibraryTime = 0
+	const text = "#!lua name=l\nfor i = 1, 300000 do end redis.register_function('f', function() end)"
+	r := newRig(t)
+	c, master := r.dial(), r.dialAsMaster()
+	if got := c.call("function", "load", text); !strings.Contains(got, "FUNCTION LOAD timeout") {
+		t.Fatalf("a client gets %q", got)
+	}
+	master.expect("$1 l", "function", "load", text)
+	master.expect("+OK", "function", "restore", string(parseReply(c.call("function", "dump")).Text), "flush")
+	if err := r.server.LoadFunctions([][]byte{[]byte(text)}); err != nil {
+		t.Errorf("from a dump: %v", err)
+	}
+}
+
+// A command that fails because of what this server lacks must stop the master's later commands.
+func TestReplicaStopsAtACommandThatItCannotRun(t *testing.T) {
+	r := newRig(t)
+	r.dial().call("xgroup", "create", "s", "g", "0", "mkstream")
+	for _, request := range [][]string{
+		{"function", "load", "#!js name=l\n"}, {"function", "load", "#!lua name=l\n//"}, {"function", "load", "#!lua name=l\nredis.later()"},
+		{"function", "load", "later", "x"}, {"evalsha", strings.Repeat("0", 40), "0"}, {"setbit", "k", "1099511627776", "1"},
+		{"pexpireat", "s", "1", "later"}, {"xclaim", "s", "g", "c", "0", "1-0", "later"}, {"set", "k", "v", "later"},
+	} {
+		master := r.dialAsMaster()
+		if failure, next := master.call(request...), master.call("set", "next", "v"); next != failure {
+			t.Errorf("%q fails with %q, and the next command gets %q", request, failure, next)
+		}
+	}
 }
 
 // A fakeFollower has the given status, and has applied everything when `applied` is closed.

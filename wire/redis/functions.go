@@ -12,23 +12,35 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/script"
 )
 
-// loadLibrary parses a library by running its source in a separate Machine.
-func (srv *Server) loadLibrary(text []byte) (*script.Library, error) {
-	return script.ParseLibrary(string(text), &libraryHost{scriptRun{w: srv.workers[0]}, sinceStart()})
+// loadLibrary parses a library by running its source in a separate Machine, for at most the given time.
+func (srv *Server) loadLibrary(text []byte, limit time.Duration) (*script.Library, error) {
+	return script.ParseLibrary(string(text), &libraryHost{scriptRun{w: srv.workers[0]}, sinceStart() + limit})
 }
 
 // libraryHost is the Host of a library that is being loaded. It can log, but cannot run commands.
 type libraryHost struct {
 	scriptRun
-	since time.Duration
+	until time.Duration
 }
 
-// libraryTime limits how long a library's source may run while it is loaded.
-const libraryTime = 500 * time.Millisecond
+// newLibraryTime limits how long the source of a client's library may run while it is loaded. Tests lower it.
+var newLibraryTime = 500 * time.Millisecond
+
+// acceptedLibraryTime is the limit for a library that a server has already accepted. That server may have been faster,
+// or less busy.
+const acceptedLibraryTime = 30 * time.Second
+
+// libraryTime returns the limit for the libraries in a request.
+func libraryTime(c *command.Call) time.Duration {
+	if c.IsReplayed() {
+		return acceptedLibraryTime
+	}
+	return newLibraryTime
+}
 
 // Poll implements script.Host.
 func (h *libraryHost) Poll() error {
-	if sinceStart()-h.since > libraryTime {
+	if sinceStart() > h.until {
 		return scriptEnd("FUNCTION LOAD timeout")
 	}
 	return nil
@@ -43,7 +55,7 @@ func functionLoad(c *command.Call) {
 		}
 		replace = true
 	}
-	l, err := srv.loadLibrary(c.Args[len(c.Args)-1])
+	l, err := srv.loadLibrary(c.Args[len(c.Args)-1], libraryTime(c))
 	if err == nil {
 		err = srv.changeLibraries("", false, replace, l)
 	}
@@ -162,7 +174,7 @@ func (srv *Server) applyLibraries(remove string, flush, replace bool, more ...*s
 // LoadFunctions loads the libraries of a dump, replacing those with the same names. The library versions do not change,
 // because an old file must not override the libraries that the cluster has loaded in the meantime.
 func (srv *Server) LoadFunctions(texts [][]byte) error {
-	list, err := srv.loadLibraries(texts)
+	list, err := srv.loadLibraries(texts, acceptedLibraryTime)
 	if err != nil {
 		return err
 	}
@@ -174,7 +186,7 @@ func (srv *Server) LoadFunctions(texts [][]byte) error {
 // RestoreFunctions loads libraries as FUNCTION RESTORE REPLACE does. It returns them with their new versions, which
 // other nodes may copy at once.
 func (srv *Server) RestoreFunctions(texts [][]byte) (restored []LibraryVersion, err error) {
-	if err := srv.loadFunctions(texts, false, true); err != nil {
+	if err := srv.loadFunctions(texts, false, true, acceptedLibraryTime); err != nil {
 		return nil, err
 	}
 	for _, l := range srv.LibraryVersions() {
@@ -185,17 +197,17 @@ func (srv *Server) RestoreFunctions(texts [][]byte) (restored []LibraryVersion, 
 	return restored, nil
 }
 
-func (srv *Server) loadFunctions(texts [][]byte, flush, replace bool) error {
-	list, err := srv.loadLibraries(texts)
+func (srv *Server) loadFunctions(texts [][]byte, flush, replace bool, limit time.Duration) error {
+	list, err := srv.loadLibraries(texts, limit)
 	if err != nil {
 		return err
 	}
 	return srv.changeLibraries("", flush, replace, list...)
 }
 
-func (srv *Server) loadLibraries(texts [][]byte) (list []*script.Library, err error) {
+func (srv *Server) loadLibraries(texts [][]byte, limit time.Duration) (list []*script.Library, err error) {
 	for _, text := range texts {
-		l, err := srv.loadLibrary(text)
+		l, err := srv.loadLibrary(text, limit)
 		if err != nil {
 			return nil, err
 		}
@@ -233,7 +245,7 @@ func functionRestore(c *command.Call) {
 		c.Error("ERR given type is not a function")
 		return
 	}
-	if err := of(c).worker.server.loadFunctions(texts, flush, replace); err != nil {
+	if err := of(c).worker.server.loadFunctions(texts, flush, replace, libraryTime(c)); err != nil {
 		text := err.Error()
 		if exists := (*script.ExistsError)(nil); errors.As(err, &exists) {
 			text = "ERR Library " + exists.Name + " already exists"

@@ -141,7 +141,7 @@ func (srv *Server) MergeLibraries(theirs []LibraryVersion, senior bool) (again b
 			delete(next, l.Name)
 			changed = true
 		default:
-			if next[l.Name], err = srv.loadLibrary(l.Text); err != nil {
+			if next[l.Name], err = srv.loadLibrary(l.Text, newLibraryTime); err != nil {
 				return true, err // loading the library may have timed out on a busy host
 			}
 			changed, copied = true, append(copied, l)

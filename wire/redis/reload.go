@@ -103,7 +103,7 @@ func (w *worker) load(saver *rdb.Saver, flush, merge bool) error {
 	if err := r.Err(); err != nil {
 		return err
 	}
-	err = w.server.loadFunctions(r.Functions, flush, merge)
+	err = w.server.loadFunctions(r.Functions, flush, merge, acceptedLibraryTime)
 	if srv := w.server; srv.isMember() && srv.env.Cluster.Whole() {
 		go srv.env.Cluster.ShareDefinitions(false)
 	}

@@ -14,7 +14,9 @@ const ErrReplicaInCluster = "ERR REPLICAOF not allowed in a cluster: use panda i
 var lostWrites = []string{
 	"OOM ", "EXECABORT ", ErrTooLong, ErrOldPeers, ErrReplicaInCluster, ErrSyntax, "ERR unknown command", "ERR unknown subcommand", "ERR wrong number of arguments",
 	"ERR DB index is out of range", "ERR SELECT is not allowed", "ERR Bad data format", "ERR DUMP payload", "ERR Protocol error",
-	"ERR Invalid stream ID", "ERR unknown argument", // options that this server lacks
+	"ERR Invalid stream ID", "ERR unknown argument", "ERR Unknown option", "ERR Unsupported option", "ERR Unrecognized XCLAIM option", // options that this server lacks
+	"ERR Engine '", "ERR Error compiling function", "ERR Error registering functions", "NOSCRIPT ",
+	"ERR bit offset is not", "ERR a value cannot be read from flash", "ERR SORT would read more than",
 }
 
 // LostWrite inspects the reply to a command from an append-only file or a master, including the replies inside EXEC. It

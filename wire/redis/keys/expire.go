@@ -91,8 +91,8 @@ func expire(c *command.Call, seconds, fromNow bool) {
 		return
 	}
 	event := "expire"
-	if at <= c.NowMS {
-		event, at = "del", c.NowMS
+	if at = max(at, 1); c.Space.Over(at) { // never for a master's command: the key waits for its DEL
+		event = "del"
 	}
 	if _, err := c.Space.Expire(key, at); err != nil {
 		c.Fail(err)

@@ -84,11 +84,7 @@ func (r *reading) deliver(c *command.Call, s *object.Stream, g *object.Group, to
 				break
 			}
 		}
-		if g.EntriesRead >= 0 && (c.Redis70 && !hasGaps(s, id) || !c.Redis70 && !hasSkipped(s, g)) {
-			g.EntriesRead++
-		} else if s.Added() > 0 {
-			g.EntriesRead = entriesUpTo(s, id)
-		}
+		countRead(c, s, g, id)
 		g.LastID = id
 	}
 	c.Array(n)
@@ -96,6 +92,15 @@ func (r *reading) deliver(c *command.Call, s *object.Stream, g *object.Group, to
 		writeEntry(c, e.ID(), e.Fields())
 	}
 	return g.Save()
+}
+
+// countRead counts the entry that follows a group's last ID as read.
+func countRead(c *command.Call, s *object.Stream, g *object.Group, id object.ID) {
+	if g.EntriesRead >= 0 && (c.Redis70 && !hasGaps(s, id) || !c.Redis70 && !hasSkipped(s, g)) {
+		g.EntriesRead++
+	} else if s.Added() > 0 {
+		g.EntriesRead = entriesUpTo(s, id)
+	}
 }
 
 // The method `repeat` replies with the consumer's pending entries after an ID.

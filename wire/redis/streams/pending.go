@@ -216,6 +216,9 @@ func claim(c *command.Call) {
 		return
 	}
 	if g.LastID.Less(k.last) {
+		if k.isLoggedRead(s, g, ids) {
+			countRead(c, s, g, k.last)
+		}
 		g.LastID = k.last
 		if err := g.Save(); err != nil {
 			c.Fail(err)
@@ -243,6 +246,17 @@ func claim(c *command.Call) {
 		shown++
 	}
 	c.InsertArray(start, shown)
+}
+
+// isLoggedRead reports whether an XCLAIM is the one that Redis logs when XREADGROUP delivers a group's next entry. Redis
+// 7.0 and 7.2 do not log the group's new count of entries read, so the lag would stay too high for good. An import sends
+// these commands as an ordinary client.
+func (k *claiming) isLoggedRead(s *object.Stream, g *object.Group, ids []object.ID) bool {
+	if !k.force || !k.idsOnly || k.times != 1 || k.deliveredMS < 0 || len(ids) != 1 || ids[0] != k.last {
+		return false
+	}
+	_, exists := s.Entry(k.last)
+	return exists && s.RankOf(k.last) == rankAfter(s, g.LastID)
 }
 
 func numberArg(c *command.Call, arg int, text string) (n int64, ok bool) {
