@@ -187,6 +187,29 @@ func TestUntilNoticesThatARestartUndidSetGlobal(t *testing.T) {
 	wantRefusal(t, "restarted with another time zone or other options", s.restoring("--until", "end")...)
 }
 
+func TestUntilDoesNotDependOnGlobalStopwords(t *testing.T) {
+	t.Parallel()
+	s := startLogging(t, "--panda-mysql-version=8.4")
+	s.Must("CREATE DATABASE d; SET GLOBAL innodb_ft_enable_stopword = OFF")
+	s.backUp()
+	s.Stop()
+	s.options = append(s.options, "--innodb-ft-enable-stopword=OFF")
+	s.start()
+	s.Must("CREATE TABLE d.every (v TEXT, FULLTEXT (v)); INSERT INTO d.every VALUES ('about')")
+	s.Stop()
+	s.options = s.options[:len(s.options)-1]
+	s.start()
+	s.Must("CREATE TABLE d.usual (v TEXT, FULLTEXT (v)); INSERT INTO d.usual VALUES ('about')")
+	panda(t, 0, s.restoring("--until", "end")...)
+	const search = " WHERE MATCH (v) AGAINST ('about')"
+	checks := []string{"SELECT COUNT(*) FROM d.every" + search, "SELECT COUNT(*) FROM d.usual" + search}
+	for i, got := range s.restored(checks...) {
+		if want := query(t, s.Conn, checks[i]); got != want {
+			t.Errorf("%s:\n got %s\nwant %s", checks[i], got, want)
+		}
+	}
+}
+
 func TestUntilNoticesWhatHappenedAtARestart(t *testing.T) {
 	t.Parallel()
 	s := startLogging(t, "--binlog-format=ROW")

@@ -2,8 +2,8 @@ package sql
 
 import "github.com/pandabeardb/panda/disk"
 
-// wordRuleVariables are the variables that wordRules reads.
-var wordRuleVariables = []string{"innodb_ft_min_token_size", "innodb_ft_max_token_size", "ngram_token_size", "innodb_ft_enable_stopword"}
+// wordRuleVariables are the global variables that wordRules reads. The log has innodb_ft_enable_stopword for each statement.
+var wordRuleVariables = []string{"innodb_ft_min_token_size", "innodb_ft_max_token_size", "ngram_token_size"}
 
 // wordRules returns the rules for the InnoDB FULLTEXT indexes that the session creates.
 func (s schemaChange) wordRules() disk.WordRules {
