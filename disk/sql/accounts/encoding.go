@@ -67,6 +67,11 @@ func (c *coder) roles(a *Accounts) {
 		c.texts(&g.to.User, &g.to.Host, &g.privilege)
 		c.flag(&g.grantable)
 	})
+	if c.in == nil || c.in.More() { // a stored snapshot may end here
+		for i := range a.users {
+			c.texts(&a.users[i].attributes)
+		}
+	}
 }
 
 func (c *coder) objectGrant(g *objectGrant) {
