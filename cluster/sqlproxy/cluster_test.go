@@ -124,7 +124,7 @@ func (c *testCluster) bootstrap(folder string, shard int) error {
 	}
 	server, err := sql.Open(dir)
 	if err == nil {
-		err = errors.Join(server.Variables().Configure("innodb_flush_log_at_trx_commit", "0"), server.OpenAccounts(true))
+		err = errors.Join(server.Variables().Configure("innodb_flush_log_at_trx_commit", "0"), server.Variables().Configure("datadir", folder), server.OpenAccounts(true))
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -133,6 +133,7 @@ func testCatalog(t *testing.T, c *testCluster) {
 			SELECT table_name FROM information_schema.tables WHERE table_schema = 'tenant_2a' -> t
 			SELECT @@warning_count -> 0
 			SELECT table_schema FROM information_schema.tables WHERE table_name = 't' -> shop tenant_1a tenant_1b tenant_2a
+			SELECT COUNT(create_time) FROM information_schema.tables WHERE table_name = 't' -> 4
 			SELECT COUNT(*), @@warning_count FROM information_schema.tables WHERE table_name IN ('user', 'ENGINES') -> 2,0
 			SELECT COUNT(*) FROM information_schema.tables WHERE table_schema IN ('shop', 'tenant_2a', 'tenant_7') -> 2
 			SELECT table_schema, column_key, column_default FROM information_schema.columns WHERE table_schema <> 'shop' AND column_name = 'a' -> tenant_1a,PRI,NULL tenant_1b,,NULL tenant_2a,,NULL

@@ -113,6 +113,9 @@ func (s infoSchemaHost) WarnInvalidView(view *planner.Source) string {
 
 func (s infoSchemaHost) WarnSkipped(why error) { s.warn("Warning", toMySQLError(why)) }
 
+// DataDir asks the server, because an internal session has only the variables' defaults.
+func (s infoSchemaHost) DataDir() string { return s.server.variables.Text("datadir") }
+
 func (s infoSchemaHost) Variables(global bool, each func(name, value string)) {
 	s.variables.Each(variableScope(global), each)
 }

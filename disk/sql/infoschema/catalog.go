@@ -82,12 +82,7 @@ func isCompressed(r disk.OpenTable) bool {
 }
 
 func fillTables(w *filler) error {
-	dir := ""
-	w.server.Variables(true, func(name, value string) {
-		if name == "datadir" {
-			dir = value
-		}
-	})
+	dir := w.server.DataDir()
 	w.addBroken = func(schema, name string, why error) error {
 		return w.addRow(catalogName, schema, name, "BASE TABLE", null, null, null, null, null, null, null, null, null, null, null, null, null, null, null, null, why.Error())
 	}

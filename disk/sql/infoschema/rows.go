@@ -31,6 +31,7 @@ type Server interface {
 	// TemporaryTable returns a temporary table, or nil. Only SHOW sees temporary tables. A temporary table hides other
 	// tables with the same name.
 	TemporaryTable(schema, name string) *planner.Source
+	DataDir() string
 	// Variables and Status call the callback for every name and value.
 	Variables(global bool, each func(name, value string))
 	Status(global bool, each func(name, value string))
