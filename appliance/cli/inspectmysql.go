@@ -97,6 +97,7 @@ type mysqlFile struct {
 	place  int64 // the second argument; -1: there is none
 	table  *disk.Table
 	view   *frm.View
+	format frm.Format
 	failed error // why the table's definition is not known
 }
 
@@ -109,6 +110,7 @@ func openMySQLFile(args []string) (*mysqlFile, error) {
 		return nil, err
 	}
 	f.schema = collation.TableName(filepath.Base(full))
+	f.format.Personality, _ = datadir.ReadPersonality(filepath.Dir(full)) // the file may be outside a data directory
 	if len(args) > 1 {
 		if f.place, err = strconv.ParseInt(args[1], 0, 64); err != nil {
 			return nil, err
@@ -195,8 +197,9 @@ func inspectDefinition(f *mysqlFile, l *damageLister) error {
 		return nil
 	}
 	t := f.table
-	l.print(map[string]any{"type": "table", "engine": t.Engine, "version": t.Version, "row_bytes": t.RowLength, "create": string(frm.AppendCreate(nil, t, nil))},
-		"engine %s, made by version %d, rows of %d bytes in memory\n%s", t.Engine, t.Version, t.RowLength, frm.AppendCreate(nil, t, nil))
+	create := f.format.AppendCreate(nil, t, nil)
+	l.print(map[string]any{"type": "table", "engine": t.Engine, "version": t.Version, "row_bytes": t.RowLength, "create": string(create)},
+		"engine %s, made by version %d, rows of %d bytes in memory\n%s", t.Engine, t.Version, t.RowLength, create)
 	for i := range t.Columns {
 		c := &t.Columns[i]
 		l.print(map[string]any{"type": "column", "name": c.Name, "offset": c.Offset, "bytes": c.Pack, "null_bit": c.NullBit},

@@ -16,6 +16,7 @@ import (
 	"github.com/pandabeardb/panda/appliance/config"
 	"github.com/pandabeardb/panda/appliance/mysqld"
 	"github.com/pandabeardb/panda/appliance/sqlshell"
+	"github.com/pandabeardb/panda/disk/datadir"
 	"github.com/pandabeardb/panda/wire/mysql/client"
 )
 
@@ -218,8 +219,12 @@ func serveFolder(dir string) (network, address string, end func(), err error) {
 		return "", "", nil, err
 	}
 	socket := filepath.Join(folder, "s")
-	c, exit := mysqld.Read([]string{"--no-defaults", "--datadir=" + dir, "--socket=" + socket, "--skip-networking", "--skip-grant-tables",
-		"--max-allowed-packet=1G"}) // panda export writes rows of any size
+	options := []string{"--no-defaults", "--datadir=" + dir, "--socket=" + socket, "--skip-networking", "--skip-grant-tables",
+		"--max-allowed-packet=1G"} // panda export writes rows of any size
+	if p, _ := datadir.ReadPersonality(dir); p.HasNewerVariables() { // opening the directory reports an error
+		options = append(options, "--persisted-globals-load=OFF")
+	}
+	c, exit := mysqld.Read(options)
 	if exit != nil {
 		return "", "", nil, errors.New(strings.TrimSpace(exit.Stderr))
 	}
