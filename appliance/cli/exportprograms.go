@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/pandabeardb/panda/disk"
-	"github.com/pandabeardb/panda/disk/collation"
 	"github.com/pandabeardb/panda/disk/datadir"
 	"github.com/pandabeardb/panda/disk/frm"
 	stored "github.com/pandabeardb/panda/disk/sql/programs"
@@ -112,14 +111,9 @@ func (e *exporter) eachKept(query string, do func(row []values.Value)) (err erro
 	}
 }
 
-// keptValues returns the values of the named columns; name+0 gives a SET's number. A BLOB is in the character set of
-// the client that created the program, unless the column's name says UTF-8.
+// keptValues returns the values of the named columns; name+0 gives a SET's number.
 func keptValues(t *disk.Table, row *disk.Row, names []string) []values.Value {
 	kept := make([]values.Value, len(names))
-	client := collation.CharsetOf(collation.DefaultOf("utf8"))
-	if i := t.Column("character_set_client"); i >= 0 && row.Values[i] != nil {
-		client = collation.CharsetOf(collation.DefaultOf(string(t.Columns[i].AppendText(nil, row.Values[i], row.Form))))
-	}
 	for i, name := range names {
 		name, number := strings.CutSuffix(name, "+0")
 		at := t.Column(name)
@@ -127,12 +121,9 @@ func keptValues(t *disk.Table, row *disk.Row, names []string) []values.Value {
 			continue
 		}
 		c, value := &t.Columns[at], row.Values[at]
-		switch {
-		case number:
+		if number {
 			kept[i] = values.OfUint(row.Form.Uint(value))
-		case c.Type.IsBlob() && !c.IsText() && !strings.HasSuffix(name, "_utf8"):
-			kept[i] = values.OfString(client.AppendUTF8(nil, value))
-		default:
+		} else {
 			v := values.FromColumn(c, row.Form, value, time.UTC)
 			kept[i] = v.Clone()
 		}

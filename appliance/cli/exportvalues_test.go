@@ -17,6 +17,8 @@ func TestExportKeepsMeanings(t *testing.T) {
 		common = "create database d; use d; create table z (d double, f float); insert into z values (-0e0, -0e0), (0, 0);" +
 			"set names latin1 collate latin1_bin; create view a as select '\xe9' = '\xc9' q, hex('\xe9') h; create view b as select 'a' = 'A' `\xe9`;" +
 			"create view g as select hex(_utf8'é\\'') h, hex(_binary'é') b, hex(N'\xe9') n, hex('\xe9') l;" +
+			"create function h(\xe9 char(1)) returns char(3) charset utf8 deterministic return concat(\xe9, '\xe9''');" +
+			"create event v on schedule every 1 day do do '\xe9''';" +
 			"set names sjis collate sjis_bin; create view c as select collation('\x83\x41') q, hex('\x83\x41') h;" +
 			"set names binary; create view e as select 'é' = 'É' q, hex('é') h;" +
 			"set names utf8, collation_connection = ucs2_bin; create view f as select 'a' = 'A' q;" +
@@ -28,6 +30,7 @@ func TestExportKeepsMeanings(t *testing.T) {
 	meanings := func(s *mysqld.Server, hasJSON bool) string {
 		s.Must("set names utf8; use d")
 		all := fmt.Sprintf("%s", s.Query("select atan2(z.d, -1), atan2(z.f, -1), a.*, b.*, c.*, e.*, f.*, g.*, `я`.* from z, a, b, c, e, f, g, `я`"))
+		all += fmt.Sprintf("%s", s.Query("select h('a'), locate('é', event_definition) from information_schema.events"))
 		for i := 0; hasJSON && i < 9; i++ {
 			all += fmt.Sprintf("\n%s", s.Query(fmt.Sprintf(`select j, json_type(j->'$[%d]'), json_type(j->'$."é''"[%[1]d]') from j`, i)))
 		}

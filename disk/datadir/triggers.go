@@ -125,7 +125,7 @@ func (p *probe) auditTriggers(schema Name, warn func(string)) {
 
 // triggerNameFile returns the path of a trigger's .TRN file, or "" if the trigger's name cannot be determined.
 func triggerNameFile(n Name, t frm.Trigger) string {
-	name := TriggerName(t.Create)
+	name := TriggerName(t)
 	if name == "" {
 		return ""
 	}
@@ -221,17 +221,22 @@ func (d *Dir) SetTriggers(n Name, triggers []frm.Trigger) error {
 }
 
 const (
-	blankPattern = `(?:\s|/\*.*?\*/)*`
-	namePattern  = "(?:`([^`]+)`|\"([^\"]+)\"|([\\w$\u0080-\uffff]+))"
+	blankPattern   = `(?:\s|/\*.*?\*/)*`
+	definerPattern = "^(?:`[^`]*`|\"[^\"]*\"|[^`\"])*?" // an account may be called trigger
+	namePattern    = "(?:`((?:[^`]|``)+)`|\"((?:[^\"]|\"\")+)\"|([\\w$\u0080-\uffff]+))"
 )
 
-var triggerNamePattern = regexp.MustCompile(`(?s)\b(?i:TRIGGER)\b` + blankPattern + `(?:` + namePattern + `\s*\.\s*)?` + namePattern)
+var triggerNamePattern = regexp.MustCompile(`(?s)` + definerPattern + `\b(?i:TRIGGER)\b` + blankPattern + `(?:` + namePattern + `\s*\.\s*)?` + namePattern)
 
 // TriggerName reads a trigger's name out of the statement that made it.
-func TriggerName(create string) string {
+func TriggerName(t frm.Trigger) string {
+	create := t.Create
+	if client := collation.DefaultOf(t.ClientCharset); client != 0 {
+		create = string(collation.CharsetOf(client).AppendUTF8(nil, []byte(create)))
+	}
 	m := triggerNamePattern.FindStringSubmatch(create)
 	if m == nil {
 		return ""
 	}
-	return m[4] + m[5] + m[6]
+	return strings.ReplaceAll(m[4], "``", "`") + strings.ReplaceAll(m[5], `""`, `"`) + m[6]
 }

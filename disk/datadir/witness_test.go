@@ -148,7 +148,7 @@ func TestStaleMarkers(t *testing.T) {
 	putTriggersBack()
 	after, err := reopen(m.Crash(keepAll))
 	mustSucceed(t, err)
-	if have, err := after.Triggers(to); err != nil || len(have) != 1 || TriggerName(have[0].Create) != "newer" {
+	if have, err := after.Triggers(to); err != nil || len(have) != 1 || TriggerName(have[0]) != "newer" {
 		t.Errorf("triggers: %v, %v", have, err)
 	}
 

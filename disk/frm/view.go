@@ -101,5 +101,5 @@ func AppendCreateView(dst []byte, v *View, schema, name string) []byte {
 
 // Uses reports whether the view's query refers to a table or view.
 func (v *View) Uses(schema, name string) bool {
-	return strings.Contains(v.Query, string(Identifier(append(Identifier(nil, schema), '.'), name)))
+	return strings.Contains(v.Text(), string(Identifier(append(Identifier(nil, schema), '.'), name)))
 }

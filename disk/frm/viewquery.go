@@ -32,8 +32,8 @@ func HexIntroduced(create []byte) []byte {
 }
 
 // Text returns the view's query in UTF-8. MySQL stores names in the client's character set and string literals in the
-// connection's character set. Panda stores names in UTF-8 and literals in the client's character set; in views that
-// Panda wrote, Query equals Body. An introducer overrides the character set of a literal.
+// connection's character set. If Query equals Body, as in the views that EncodeNames leaves alone, names are in UTF-8
+// and literals in the client's character set. An introducer overrides the character set of a literal.
 func (v *View) Text() string {
 	client, connection := collation.DefaultOf(v.ClientCharset), collation.ByName(v.ConnectionCollation)
 	if client == 0 || connection == 0 { // written by a server before 5.1
@@ -68,4 +68,29 @@ func (v *View) Text() string {
 		}
 	}
 	return string(names.AppendUTF8(dst, []byte(v.Query[at:])))
+}
+
+// EncodeNames converts the names in a new view's query from UTF-8 to the client's character set, in which MySQL reads
+// them. It leaves the view alone if Text would then return another query, for example because that character set lacks
+// a character.
+func (v *View) EncodeNames() {
+	client, encoded := collation.CharsetOf(collation.DefaultOf(v.ClientCharset)), *v
+	encoded.Body = v.Text()
+	encoded.Query = viewParts.ReplaceAllStringFunc(v.Query, func(part string) string {
+		if part[0] != '`' {
+			return part
+		}
+		var name []byte
+		for _, r := range part {
+			c := []byte{byte(r)}
+			if r >= utf8.RuneSelf {
+				c, _ = client.Encode(r)
+			}
+			name = append(name, c...)
+		}
+		return string(name)
+	})
+	if encoded.Query != v.Query && encoded.Text() == encoded.Body {
+		*v = encoded
+	}
 }

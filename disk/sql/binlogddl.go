@@ -198,7 +198,7 @@ func (l *sessionLog) describe(statement ast.Statement, parameters []values.Value
 	case *ast.DropView:
 		d.tables, d.intent.Remedy = true, remedyFinish
 	case *ast.CreateTrigger:
-		d.tables, d.Text = true, l.toClient(programs.TriggerText(q, s.schemaChange().newProgramAttributes().Definer, s.variables.Mode))
+		d.tables, d.Text = true, []byte(programs.TriggerText(q, s.schemaChange().newProgramAttributes().Definer, s.variables.Mode, s.variables.Dialect().Client))
 	case *ast.DropTrigger:
 		d.tables = true
 	case *ast.CreateSchema:
@@ -437,10 +437,11 @@ func (l *sessionLog) viewText(q *ast.CreateView) []byte {
 	if len(q.Columns) > 0 {
 		text += "(" + joinQuoted(q.Columns, ", ") + ")"
 	}
-	if text += " AS " + q.Text; q.Check != "" {
-		text += " WITH " + q.Check + " CHECK OPTION"
+	logged := append(l.toClient(text+" AS "), q.Text...)
+	if q.Check != "" {
+		logged = append(logged, " WITH "+q.Check+" CHECK OPTION"...)
 	}
-	return l.toClient(text)
+	return logged
 }
 
 func joinQuoted(names []string, separator string) string {

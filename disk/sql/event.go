@@ -162,7 +162,7 @@ func (s showStatement) showCreateEvent(q *ast.Show, out Output) error {
 	client, connection, database := d.Collations()
 	columns := []Column{results.StringColumn("Event", 64), results.StringColumn("sql_mode", 256), results.StringColumn("time_zone", 64), results.StringColumn("Create Event", 1024),
 		results.StringColumn("character_set_client", 32), results.StringColumn("collation_connection", 32), results.StringColumn("Database Collation", 32)}
-	return s.sendRows(out, columns, []values.Value{stringValue(d.Name), stringValue(variables.FormatMode(d.Mode)), stringValue(d.Zone), s.definitionValue(d.ShowCreate(), d.Client),
+	return s.sendRows(out, columns, []values.Value{stringValue(d.Name), stringValue(variables.FormatMode(d.Mode)), stringValue(d.Zone), s.definitionValue(d.ShowCreate(), d.CreateStatement()),
 		s.charsetValue(client), s.charsetValue(connection), s.charsetValue(database)})
 }
 
@@ -176,7 +176,7 @@ func (s infoSchemaHost) Events() (all []infoschema.Event) {
 		client, connection, database := d.Collations()
 		every, unit := d.Interval()
 		all = append(all, infoschema.Event{
-			Schema: d.Schema, Name: d.Name, Definer: d.Definer, Zone: d.Zone, Body: d.Body, Every: every, Unit: unit, Mode: variables.FormatMode(d.Mode),
+			Schema: d.Schema, Name: d.Name, Definer: d.Definer, Zone: d.Zone, Body: programs.FromClient(d.Body, d.Client), Every: every, Unit: unit, Mode: variables.FormatMode(d.Mode),
 			At: d.At, Starts: d.Starts, Ends: d.Ends, Executed: d.LastExecuted, Created: d.Created, Modified: d.Modified, Status: d.Status, Preserve: d.Preserve,
 			Comment: string(d.Comment), Origin: int64(d.Originator), Client: client, Connection: connection, Database: database,
 		})

@@ -68,7 +68,7 @@ func (s *Server) Obstacles(databases []string) (map[string]string, error) {
 		o.checkProgram(r.Kind(), r.Schema, r.Name, r.LoggedCreate(false, false), r.Mode, r.Client)
 	}
 	for _, d := range s.events.List() {
-		o.checkProgram("EVENT", d.Schema, d.Name, []byte(programs.ToClient(d.ShowCreate(), d.Client)), d.Mode, d.Client)
+		o.checkProgram("EVENT", d.Schema, d.Name, []byte(d.CreateStatement()), d.Mode, d.Client)
 	}
 	return o.found, nil
 }

@@ -83,7 +83,7 @@ func (s *Server) programDefinitions(database string) (all []movedDefinition) {
 	for _, e := range s.events.List() {
 		if e.Schema == database {
 			all = append(all, movedDefinition{Program: binlog.ObjectState{Kind: objectEvent, Schema: database, Name: e.Name}, Row: e.ReplaceSQL(),
-				Text: []byte(programs.ToClient(e.ShowCreate(), e.Client)), Mode: e.Mode, Client: e.Client, Connection: e.Connection, Zone: e.Zone})
+				Text: []byte(e.CreateStatement()), Mode: e.Mode, Client: e.Client, Connection: e.Connection, Zone: e.Zone})
 		}
 	}
 	return all

@@ -159,7 +159,7 @@ func (s schemaChange) dropRoutine(q *ast.DropRoutine) error {
 func (s schemaChange) newProgramAttributes() programs.Attributes {
 	now := s.evalSession.Now.Local()
 	return programs.Attributes{
-		Definer: s.evalSession.Account, Mode: s.variables.Mode, Client: s.variables.Client, Connection: s.variables.Connection,
+		Definer: s.evalSession.Account, Mode: s.variables.Mode, Client: s.variables.Dialect().Client, Connection: s.variables.Connection,
 		Created: now, Modified: now,
 	}
 }
@@ -215,7 +215,7 @@ func (s showStatement) showCreateRoutine(q *ast.Show, function bool, out Output)
 	if !visible {
 		return errno.New(errno.SpDoesNotExist, programs.KindOf(function), q.Name)
 	}
-	created := s.definitionValue(r.ShowCreate(), r.Client)
+	created := s.definitionValue(r.ShowCreate(), string(r.LoggedCreate(false, false)))
 	if !whole {
 		created = values.Value{}
 	}
@@ -239,7 +239,7 @@ func (s infoSchemaHost) Routines() (all []infoschema.Routine) {
 		}
 		client, connection, database := r.Collations()
 		shown := infoschema.Routine{
-			Schema: r.Schema, Name: r.Name, Kind: r.Kind(), Body: r.Body, Comment: r.Comment, Definer: r.Definer,
+			Schema: r.Schema, Name: r.Name, Kind: r.Kind(), Body: programs.FromClient(r.Body, r.Client), Comment: r.Comment, Definer: r.Definer,
 			Deterministic: r.Options.Deterministic, Data: r.Options.Data, Security: r.Options.Security, Mode: variables.FormatMode(r.Mode),
 			Client: client, Connection: connection, Database: database, Created: r.Created, Modified: r.Modified, BodyHidden: !whole,
 		}

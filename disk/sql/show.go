@@ -273,17 +273,17 @@ func (s showStatement) showCreateView(source *planner.Source, out Output) error 
 	if _, err := s.describeView(source); err != nil {
 		infoSchemaHost(s).WarnInvalidView(source)
 	}
-	definition := s.definitionValue(string(created), collation.DefaultOf(v.ClientCharset))
+	definition := s.definitionValue(string(created), programs.ToClient(string(created), collation.DefaultOf(v.ClientCharset)))
 	return s.sendRows(out, columns, []values.Value{stringValue(source.Name), definition, s.charsetValue(v.ClientCharset), s.charsetValue(v.ConnectionCollation)})
 }
 
-// definitionValue returns the CREATE statement of a view or stored program, given in UTF-8, for SHOW CREATE. A session
+// definitionValue returns the CREATE statement of a view or stored program for SHOW CREATE. A session
 // whose results are not converted receives it in the creator's character set, which is how mysqldump labels it.
-func (s showStatement) definitionValue(text string, client uint16) values.Value {
+func (s showStatement) definitionValue(inUTF8, inCreatorCharset string) values.Value {
 	if to := s.variables.Results; to == 0 || to == collation.Binary {
-		text = programs.ToClient(text, client)
+		return stringValue(inCreatorCharset)
 	}
-	return stringValue(text)
+	return stringValue(inUTF8)
 }
 
 func (s showStatement) showCreateSchema(q *ast.Show, out Output) error {

@@ -1,6 +1,9 @@
 package sql_test
 
 import (
+	"fmt"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 )
@@ -31,4 +34,55 @@ func TestFunctionsReturnTheirDeclaredType(t *testing.T) {
 	}
 	g.run("CREATE FUNCTION f() RETURNS LONGBLOB RETURN REPEAT('a', 70000)", "")
 	g.run("SELECT LENGTH(f())", "70000")
+}
+
+// A program's literals keep their bytes, also those that do not survive a conversion to UTF-8 and back.
+func TestProgramsKeepTheirBytes(t *testing.T) {
+	for _, c := range []struct{ client, name, literal, want string }{
+		{"sjis", "\x95\x5c", "'\x82\xa0\\'\\n\x81\x5f'", "82A0270A815F"},
+		{"sjis", "f", "'\x87\x40'", "8740"},
+		{"cp932", "f", "'\xed\x40\x87\x90'", "ED408790"},
+		{"cp1251", "\xe6", "_utf8'\xd0\x98'", "D098"},
+		{"gbk", "\xd6\xd0", "'\xd6\xd0'", "D6D0"},
+	} {
+		h := newHouse(t)
+		if err := h.server.OpenAccounts(true); err != nil {
+			t.Fatal(err)
+		}
+		g := h.guest("test")
+		g.run("SET NAMES "+c.client, "")
+		g.run("CREATE TABLE t (a VARCHAR(20))", "")
+		g.run("CREATE FUNCTION `"+c.name+"`() RETURNS TEXT RETURN HEX("+c.literal+")", "")
+		g.run("CREATE TRIGGER g BEFORE INSERT ON t FOR EACH ROW SET NEW.a = HEX("+c.literal+")", "")
+		g.run("CREATE EVENT e ON SCHEDULE EVERY 1 DAY DISABLE DO DO HEX("+c.literal+")", "")
+		g.run("DELETE FROM mysql.proc WHERE name = ''", "") // reloads the programs
+		g.run("ALTER FUNCTION `"+c.name+"` NO SQL", "")
+		g.run("ALTER EVENT e COMMENT 'changed'", "")
+		g.run("INSERT INTO t VALUES ('')", "")
+		g.run("SELECT a, `"+c.name+"`() b FROM t", c.want+"|"+c.want)
+		for _, table := range []string{"proc", "event"} {
+			g.run("SELECT HEX(body) FROM mysql."+table, fmt.Sprintf("%X", c.literal))
+		}
+		g.run("SET character_set_results = binary", "") // as mysqldump does
+		for _, program := range []string{"FUNCTION `" + c.name + "`", "TRIGGER g", "EVENT e"} {
+			g.run("SHOW CREATE "+program, c.literal)
+		}
+	}
+}
+
+// MySQL reads the names in a view's file in the character set of the view's creator.
+func TestViewNamesAreStoredInTheClientCharset(t *testing.T) {
+	path := t.TempDir()
+	g := openHouse(t, path).guest("test")
+	g.run("CREATE TABLE t (größe INT, ж INT) SELECT 1 größe, 2 ж", "")
+	g.run("SET NAMES latin1", "")
+	g.run("CREATE VIEW v AS SELECT gr\xf6\xdfe, '\xe9' a FROM t", "")
+	g.run("CREATE VIEW w AS SELECT * FROM t", "") // latin1 lacks one of the names
+	g.run("SET NAMES utf8", "")
+	g.run("SELECT größe, HEX(a) FROM v", "1|E9")
+	g.run("SELECT größe, ж FROM w", "1|2")
+	g.run("SELECT view_definition FROM information_schema.views WHERE table_name = 'v'", "`größe`,'é'")
+	if file, err := os.ReadFile(filepath.Join(path, "test", "v.frm")); !strings.Contains(string(file), "query=select `test`.`t`.`gr\xf6\xdfe`") {
+		t.Errorf("%q, %v", file, err)
+	}
 }

@@ -36,9 +36,6 @@ type trigger struct {
 	context             creationContext
 }
 
-// text is the trigger's CREATE statement in UTF-8.
-func (t *trigger) text() string { return programs.FromClient(t.Create, t.context.client) }
-
 // loadTriggers returns the triggers of a table. They are cached until the table's definition is read again.
 func (s *Session) loadTriggers(source *planner.Source) ([]*trigger, error) {
 	if known, ok := source.Triggers.Load().([]*trigger); ok {
@@ -168,10 +165,11 @@ func (s schemaChange) createTrigger(q *ast.CreateTrigger) error {
 		return err
 	}
 	q = new(*q)
+	charset := s.variables.Dialect().Client
 	if q.TextFromTrigger = q.StoredText; s.server.Personality().HasDictionaryCatalog() { // a dump must load into a database of another name
-		q.TextFromTrigger = fmt.Sprintf("TRIGGER %s %s %s ON %s FOR EACH ROW %s", frm.QuoteIdentifier(q.Name), q.Time, q.Event, frm.QuoteIdentifier(source.Name), q.BodyText)
+		q.TextFromTrigger = programs.ToClient(fmt.Sprintf("TRIGGER %s %s %s ON %s FOR EACH ROW ", frm.QuoteIdentifier(q.Name), q.Time, q.Event, frm.QuoteIdentifier(source.Name)), charset) + q.BodyText
 	}
-	client, _ := collation.Lookup(s.variables.Client)
+	client, _ := collation.Lookup(charset)
 	connection, _ := collation.Lookup(s.variables.Connection)
 	id, err := s.server.schemaCollation(schema, s.serverCollation())
 	if err != nil {
@@ -182,7 +180,7 @@ func (s schemaChange) createTrigger(q *ast.CreateTrigger) error {
 	if q.Definer != nil && !q.Definer.Current {
 		definer = q.Definer.User + "@" + q.Definer.Host
 	}
-	stored := frm.Trigger{Create: programs.ToClient(programs.TriggerText(q, definer, s.variables.Mode), s.variables.Client), SQLMode: uint64(s.variables.Mode), Definer: definer, ClientCharset: client.Charset,
+	stored := frm.Trigger{Create: programs.TriggerText(q, definer, s.variables.Mode, charset), SQLMode: uint64(s.variables.Mode), Definer: definer, ClientCharset: client.Charset,
 		ConnectionCollation: connection.Name, SchemaCollation: database.Name}
 	made, err := s.compileTrigger(stored, source)
 	if err == nil {
@@ -261,7 +259,7 @@ func (s *Session) findTrigger(schema, name string) (*trigger, *planner.Source, e
 // mayHaveTrigger searches the triggers of a table that cannot be opened.
 func (s *Server) mayHaveTrigger(schema, table, name string) bool {
 	stored, err := s.tables.Dir.Triggers(datadir.Name{Schema: schema, Table: table, Path: datadir.PathOf(schema, table)})
-	return datadir.ReadFailure(err) != nil || slices.ContainsFunc(stored, func(t frm.Trigger) bool { return sameName(datadir.TriggerName(t.Create), name) })
+	return datadir.ReadFailure(err) != nil || slices.ContainsFunc(stored, func(t frm.Trigger) bool { return sameName(datadir.TriggerName(t), name) })
 }
 
 func (s schemaChange) dropTrigger(q *ast.DropTrigger) error {
@@ -313,7 +311,7 @@ func (s showStatement) showCreateTrigger(q *ast.Show, out Output) error {
 	}
 	columns := []Column{results.StringColumn("Trigger", 64), results.StringColumn("sql_mode", 256), results.StringColumn("SQL Original Statement", 1024),
 		results.StringColumn("character_set_client", 32), results.StringColumn("collation_connection", 32), results.StringColumn("Database Collation", 32)}
-	row := []values.Value{stringValue(t.name), stringValue(variables.FormatMode(eval.Mode(t.SQLMode))), s.definitionValue(t.text(), t.context.client),
+	row := []values.Value{stringValue(t.name), stringValue(variables.FormatMode(eval.Mode(t.SQLMode))), s.definitionValue(programs.FromClient(t.Create, t.context.client), t.Create),
 		s.charsetValue(t.ClientCharset), s.charsetValue(t.ConnectionCollation), s.charsetValue(t.SchemaCollation)}
 	if s.server.Personality().HasDictionaryCatalog() { // the time is not stored
 		created := results.StringColumn("Created", 22)
@@ -331,7 +329,7 @@ func (s infoSchemaHost) Triggers(source *planner.Source) (all []infoschema.Trigg
 	found, err := s.loadTriggers(source)
 	for _, t := range found {
 		all = append(all, infoschema.Trigger{
-			Name: t.name, Event: t.event, Timing: t.timing, Body: t.tree.BodyText, Mode: variables.FormatMode(eval.Mode(t.SQLMode)),
+			Name: t.name, Event: t.event, Timing: t.timing, Body: programs.FromClient(t.tree.BodyText, t.context.client), Mode: variables.FormatMode(eval.Mode(t.SQLMode)),
 			Definer: t.Definer, Client: t.ClientCharset, Connection: t.ConnectionCollation, Database: t.SchemaCollation, Created: time.Time{},
 		})
 	}

@@ -143,6 +143,7 @@ func (s schemaChange) buildViewDefinition(q *ast.CreateView, readsJSON bool) *fr
 		Definer: currentAccount(s.Session), Made: time.Now().Format(viewTimestampFormat), Version: 1,
 		ClientCharset: client.Charset, ConnectionCollation: connection.Name,
 	}
+	v.EncodeNames()
 	if q.Security == "INVOKER" {
 		v.Security = securityInvoker
 	}

@@ -56,7 +56,7 @@ type (
 		View           *TableName
 		Columns        []string
 		Query          *Query
-		Text           string // of the query, as it was written
+		Text           string // of the query, as it was written, in the client's character set
 		Check          string // "", CASCADED, LOCAL
 	}
 	DropView struct {

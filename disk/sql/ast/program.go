@@ -1,5 +1,6 @@
 package ast
 
+// The source texts of routines, triggers and events are in the client's character set.
 type (
 	// A CreateRoutine is CREATE PROCEDURE or FUNCTION.
 	CreateRoutine struct {

@@ -92,7 +92,7 @@ func (p *parser) parseViewDefinition(v *ast.CreateView) ast.Statement {
 	p.inView = true
 	v.Query = p.parseQuery()
 	p.inView = false
-	v.Text = p.SourceSince(start)
+	v.Text = p.RawSourceSince(start)
 	if p.Accept(lexer.With) {
 		v.Check = "CASCADED"
 		if p.AcceptOne(lexer.Local, lexer.Cascaded) == lexer.Local {
@@ -124,7 +124,7 @@ func (p *parser) parseCreateTrigger(definer *ast.Account, start int) ast.Stateme
 	t.Table = p.parseTableName()
 	t.TableAt[1] = p.PrevEnd
 	p.Expect(lexer.For, lexer.Each, lexer.Row)
-	head := "TRIGGER " + p.SourceSince(name)
+	head := "TRIGGER " + p.RawSourceSince(name)
 	if (p.atBareWord("follows") || p.atBareWord("precedes")) && p.Peek() != ':' {
 		t.Precedes = lexer.Lower(p.TakeString()) == "precedes"
 		t.Neighbor = p.checkName(p.ParseIdentifierOrString(), errno.ReferencedTrgDoesNotExist)
@@ -132,20 +132,20 @@ func (p *parser) parseCreateTrigger(definer *ast.Account, start int) ast.Stateme
 	p.inTrigger = true
 	t.Body, t.BodyText = p.parseProgramBody()
 	p.inTrigger = false
-	t.Text, t.TextFromTrigger = p.SourceSince(start), p.SourceSince(rest)
+	t.Text, t.TextFromTrigger = p.RawSourceSince(start), p.RawSourceSince(rest)
 	if t.StoredText = t.TextFromTrigger; t.IfNotExists || t.Neighbor != "" {
 		t.StoredText = head + " " + t.BodyText
 	}
 	return t
 }
 
-// parseProgramBody parses the body of a stored program and also returns its source.
+// parseProgramBody parses the body of a stored program and also returns its source, in the client's character set.
 func (p *parser) parseProgramBody() (ast.Statement, string) {
 	start := p.Tok.From
 	p.programDepth++
 	s := p.parseProgramStatement()
 	p.programDepth--
-	return s, p.SourceSince(start)
+	return s, p.RawSourceSince(start)
 }
 
 func (p *parser) parseCreateRoutine(definer *ast.Account) ast.Statement {

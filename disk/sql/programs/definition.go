@@ -3,6 +3,7 @@ package programs
 import (
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"github.com/pandabeardb/panda/disk/collation"
 	"github.com/pandabeardb/panda/disk/frm"
@@ -69,34 +70,45 @@ func quoteComment(text []byte) string {
 	return "'" + strings.NewReplacer("'", "''", `\`, `\\`, "\n", `\n`, "\r", `\r`, "\x00", `\0`).Replace(string(text)) + "'"
 }
 
-// TriggerText returns CREATE TRIGGER as it is stored in the table's .TRG file and printed by SHOW CREATE.
-func TriggerText(t *ast.CreateTrigger, definer string, mode eval.Mode) string {
+// TriggerText returns CREATE TRIGGER as it is stored in the table's .TRG file and printed by SHOW CREATE, in the
+// client's character set.
+func TriggerText(t *ast.CreateTrigger, definer string, mode eval.Mode, client uint16) string {
 	if t.Definer != nil && !t.Definer.Current {
 		definer = t.Definer.User + "@" + t.Definer.Host
 	}
 	c := Attributes{Definer: definer, Mode: mode}
-	return "CREATE DEFINER=" + c.formatDefiner() + " " + t.TextFromTrigger
+	return "CREATE DEFINER=" + ToClient(c.formatDefiner(), client) + " " + t.TextFromTrigger
 }
 
-// ToClient converts a program's text from UTF-8 to the character set of the client that created it. MySQL stores and
-// parses the text in that character set.
+// ToClient converts SQL from UTF-8 to a client's character set. ASCII is unchanged: sjis would otherwise get a
+// full-width backslash, which escapes nothing.
 func ToClient(text string, client uint16) string {
-	return convert(text, collation.DefaultOf("utf8"), client)
-}
-
-// FromClient is the reverse of ToClient.
-func FromClient(text string, client uint16) string {
-	return convert(text, client, collation.DefaultOf("utf8"))
-}
-
-func convert(text string, from, to uint16) string {
-	passes := func(id uint16) bool {
-		info, ok := collation.Lookup(id)
-		return !ok || id == collation.Binary || strings.HasPrefix(info.Charset, "utf8")
-	}
-	if passes(from) && passes(to) {
+	if isUTF8(client) {
 		return text
 	}
-	converted, _ := values.ConvertCharset(nil, []byte(text), from, to)
+	var converted []byte
+	for _, r := range text {
+		if r < utf8.RuneSelf {
+			converted = append(converted, byte(r))
+		} else {
+			converted, _ = values.ConvertCharset(converted, utf8.AppendRune(nil, r), collation.DefaultOf("utf8mb4"), client)
+		}
+	}
 	return string(converted)
+}
+
+// FromClient converts a program's text to UTF-8 for display. ToClient does not undo it, because a literal may have
+// bytes that are no character, and some characters have two codes. Programs are therefore stored and parsed in their
+// creator's character set, as in MySQL.
+func FromClient(text string, client uint16) string {
+	if isUTF8(client) {
+		return text
+	}
+	return string(collation.CharsetOf(client).AppendUTF8(nil, []byte(text)))
+}
+
+// isUTF8 reports whether a client's statements are read as UTF-8.
+func isUTF8(client uint16) bool {
+	info, ok := collation.Lookup(client)
+	return !ok || client == collation.Binary || strings.HasPrefix(info.Charset, "utf8")
 }

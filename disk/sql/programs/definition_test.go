@@ -22,7 +22,7 @@ func show(t *testing.T, create string) string {
 	c := Attributes{Definer: "@", Client: utf8ID, Connection: utf8ID, SchemaCollation: latin1}
 	switch s := s.(type) {
 	case *ast.CreateTrigger:
-		return TriggerText(s, "@", 0)
+		return TriggerText(s, "@", 0, utf8ID)
 	case *ast.CreateEvent:
 		e, err := DefineEvent(newHost(), s, "d", c)
 		if err != nil {

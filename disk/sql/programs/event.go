@@ -25,7 +25,7 @@ type EventDefinition struct {
 	Status       string    // ENABLED, DISABLED, SLAVESIDE_DISABLED
 	Preserve     bool      // ON COMPLETION PRESERVE
 	Comment      []byte
-	Body         string
+	Body         string // in the creator's character set
 }
 
 // DefineEvent builds the definition for CREATE EVENT. Times are interpreted in the Host's time zone.
@@ -247,8 +247,14 @@ func (d *EventDefinition) Interval() (value, unit string) {
 	return d.formatInterval(), unitNames[d.Unit]
 }
 
-// ShowCreate returns the statement that SHOW CREATE EVENT prints.
-func (d *EventDefinition) ShowCreate() string {
+// ShowCreate returns the statement that SHOW CREATE EVENT prints, in UTF-8.
+func (d *EventDefinition) ShowCreate() string { return d.header() + FromClient(d.Body, d.Client) }
+
+// CreateStatement returns the same statement in the creator's character set.
+func (d *EventDefinition) CreateStatement() string { return ToClient(d.header(), d.Client) + d.Body }
+
+// header returns the part of CREATE EVENT before the body, in UTF-8.
+func (d *EventDefinition) header() string {
 	var b strings.Builder
 	b.WriteString("CREATE DEFINER=" + d.formatDefiner() + " EVENT " + d.quoteName(d.Name) + " ON SCHEDULE ")
 	if !d.At.IsZero() {
@@ -270,7 +276,7 @@ func (d *EventDefinition) ShowCreate() string {
 	if len(d.Comment) > 0 {
 		b.WriteString(" COMMENT " + quoteComment(d.Comment))
 	}
-	b.WriteString(" DO " + d.Body)
+	b.WriteString(" DO ")
 	return b.String()
 }
 
@@ -304,7 +310,7 @@ func (d *EventDefinition) formatInterval() string {
 func (d *EventDefinition) Compile(s *Settings) (*Program, error) {
 	o := d.parserOptions()
 	o.Program, o.Personality, o.FoldNames, o.Sources = true, s.Session.Personality, s.Session.FoldNames, &s.Sources
-	body, _, err := parser.Parse([]byte(ToClient(d.Body, d.Client)), o)
+	body, _, err := parser.Parse([]byte(d.Body), o)
 	if err != nil {
 		return nil, err
 	}

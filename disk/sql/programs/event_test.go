@@ -222,8 +222,10 @@ func TestScheduleTimeInAChangeOfTheClocks(t *testing.T) {
 func TestStoredEventBody(t *testing.T) {
 	for _, c := range []struct{ writer, client, body, bodyUTF8, want string }{
 		{"MySQL", "utf8", `DO 'it''s \\', _binary'x'`, `DO 'it's \', 'x'`, `DO 'it''s \\', _binary'x'`},
-		{"MySQL", "latin1", "DO '\xe9'''", "DO 'é''", "DO 'é'''"},
-		{"1.0.0-rc1", "latin1", "DO 'é'", "DO 'é'", "DO 'é'"},
+		{"MySQL", "latin1", "DO '\xe9'''", "DO 'é''", "DO '\xe9'''"},
+		{"MySQL", "latin1", "DO /* \xe9 */ 1", "DO /* \xe9 */ 1", "DO /* \xe9 */ 1"},
+		{"1.0.0-rc1", "latin1", "DO 'é'", "DO 'é'", "DO '\xe9'"},
+		{"1.0.0-rc1", "sjis", `DO 'あ\n'`, `DO 'あ\n'`, "DO '\x82\xa0\\n'"},
 	} {
 		columns, _, _ := strings.Cut(strings.TrimPrefix(SelectEvents, "SELECT "), " FROM ")
 		cells := map[string]string{"body": c.body, "body_utf8": c.bodyUTF8, "character_set_client": c.client, "collation_connection": "utf8_bin", "db_collation": "utf8_bin"}

@@ -79,10 +79,10 @@ func (d *EventDefinition) literals() []string {
 		}
 		return quoteString(t.UTC().Format(time.DateTime))
 	}
-	return []string{quoteString(d.Schema), quoteString(d.Name), quoteString(ToClient(d.Body, d.Client)), quoteString(d.Definer), utc(d.At), every, unit,
+	return []string{quoteString(d.Schema), quoteString(d.Name), quoteString(d.Body), quoteString(d.Definer), utc(d.At), every, unit,
 		quoteString(d.Created.Local().Format(time.DateTime)), quoteString(d.Modified.Local().Format(time.DateTime)), utc(d.LastExecuted), utc(d.Starts), utc(d.Ends),
 		quoteString(d.Status), quoteString(completion), quoteString(storedMode(d.Mode)), quoteString(string(d.Comment)), strconv.Itoa(int(d.Originator)), quoteString(d.Zone),
-		quoteString(client), quoteString(connection), quoteString(schemas), quoteString(d.Body)}
+		quoteString(client), quoteString(connection), quoteString(schemas), quoteString(FromClient(d.Body, d.Client))}
 }
 
 // DeleteSQL returns the statement that removes the event from mysql.event.

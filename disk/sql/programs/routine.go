@@ -18,10 +18,11 @@ import (
 // A Routine is a procedure or function as stored in mysql.proc.
 type Routine struct {
 	Attributes
-	Schema, Name                       string
-	Function                           bool
-	Parameters, Returns, Body, Comment string
-	Options                            ast.RoutineOptions
+	Schema, Name     string
+	Function         bool
+	Returns, Comment string
+	Parameters, Body string // in the creator's character set
+	Options          ast.RoutineOptions
 
 	compiling sync.Mutex
 	program   atomic.Pointer[Program]
@@ -66,9 +67,10 @@ func KindOf(function bool) string {
 	return "PROCEDURE"
 }
 
-// ShowCreate returns the statement that recreates the routine.
+// ShowCreate returns the statement that recreates the routine, in UTF-8.
 func (r *Routine) ShowCreate() string {
-	return r.createStatement("DEFINER="+r.formatDefiner()+" ", r.quoteName(r.Name), FromClient(r.Parameters, r.Client), r.Body)
+	before, after := r.header("DEFINER="+r.formatDefiner()+" ", r.quoteName(r.Name))
+	return before + FromClient(r.Parameters, r.Client) + after + FromClient(r.Body, r.Client)
 }
 
 // LoggedCreate returns the statement for the binary log, in the creator's character set.
@@ -80,11 +82,18 @@ func (r *Routine) LoggedCreate(qualified, ifNotExists bool) []byte {
 	if ifNotExists {
 		name = "IF NOT EXISTS " + name
 	}
-	return []byte(ToClient(r.createStatement("DEFINER="+r.formatDefiner()+" ", name, FromClient(r.Parameters, r.Client), r.Body), r.Client))
+	return r.createStatement("DEFINER="+r.formatDefiner()+" ", name)
 }
 
-func (r *Routine) createStatement(definer, name, parameters, body string) string {
-	b := []byte("CREATE " + definer + r.Kind() + " " + name + "(" + parameters + ")")
+// createStatement returns the CREATE statement in the creator's character set.
+func (r *Routine) createStatement(definer, name string) []byte {
+	before, after := r.header(definer, name)
+	return []byte(ToClient(before, r.Client) + r.Parameters + ToClient(after, r.Client) + r.Body)
+}
+
+// header returns the text before the parameters and the text between them and the body, in UTF-8.
+func (r *Routine) header(definer, name string) (before, after string) {
+	b := []byte(")")
 	if r.Function {
 		b = append(b, " RETURNS "+r.Returns...)
 	}
@@ -101,7 +110,7 @@ func (r *Routine) createStatement(definer, name, parameters, body string) string
 	if r.Comment != "" {
 		b = append(b, "    COMMENT "+quoteString(r.Comment)+"\n"...)
 	}
-	return string(append(b, body...))
+	return "CREATE " + definer + r.Kind() + " " + name + "(", string(b)
 }
 
 // Program returns the compiled routine, compiling it on first use. An error is not cached, because it may be a
@@ -118,7 +127,7 @@ func (r *Routine) Program(s func() *eval.Session) (*Program, error) {
 	o, session := r.parserOptions(), s()
 	settings := &Settings{Schema: r.Schema, Collation: r.SchemaCollation, Session: session}
 	o.Personality, o.FoldNames, o.Sources = session.Personality, session.FoldNames, &settings.Sources
-	text := []byte(r.createStatement("", r.quoteName(r.Name), r.Parameters, ToClient(r.Body, r.Client)))
+	text := r.createStatement("", r.quoteName(r.Name))
 	statement, _, err := parser.Parse(text, o)
 	if err != nil {
 		return nil, err
@@ -156,13 +165,16 @@ func RoutineFromRow(row []values.Value) *Routine {
 	}
 }
 
-// storedBody returns the body of a stored routine or event in UTF-8. The column body_utf8 is not valid SQL, because MySQL
-// removes escapes and introducers from its literals.
+// storedBody returns the body of a stored routine or event in its creator's character set. The column body_utf8 is not
+// valid SQL, because MySQL removes escapes and introducers from its literals.
 func storedBody(body, bodyUTF8, clientCharset string) string {
-	if body == bodyUTF8 { // earlier releases stored UTF-8 in both columns
-		return body
+	if body == bodyUTF8 { // earlier releases stored UTF-8 in both columns; MySQL does not convert comments
+		client := collation.DefaultOf(clientCharset)
+		if converted := ToClient(body, client); FromClient(converted, client) == body {
+			return converted
+		}
 	}
-	return FromClient(body, collation.DefaultOf(clientCharset))
+	return body
 }
 
 // ReplaceSQL returns the statement that stores the routine in mysql.proc.
@@ -178,8 +190,8 @@ func (r *Routine) ReplaceSQL() string {
 	if r.Options.Data != "" {
 		data = strings.ReplaceAll(r.Options.Data, " ", "_")
 	}
-	cells := []string{r.Schema, r.Name, r.Kind(), r.Name, "SQL", data, deterministic, security, r.Parameters, r.Returns, ToClient(r.Body, r.Client), r.Definer,
-		r.Created.Format(time.DateTime), r.Modified.Format(time.DateTime), storedMode(r.Mode), r.Comment, client, connection, schemas, r.Body}
+	cells := []string{r.Schema, r.Name, r.Kind(), r.Name, "SQL", data, deterministic, security, r.Parameters, r.Returns, r.Body, r.Definer,
+		r.Created.Format(time.DateTime), r.Modified.Format(time.DateTime), storedMode(r.Mode), r.Comment, client, connection, schemas, FromClient(r.Body, r.Client)}
 	for i := range cells {
 		cells[i] = quoteString(cells[i])
 	}

@@ -41,10 +41,19 @@ func (r *Scanner) Slice(from, to int) string {
 // SourceSince returns the source from an offset to the end of the last consumed token, in UTF-8, without leading
 // whitespace and without the markers of version comments.
 func (r *Scanner) SourceSince(from int) string {
+	text := r.RawSourceSince(from)
+	if r.charset.utf8 {
+		return text
+	}
+	return string(r.charset.toUTF8([]byte(text)))
+}
+
+// RawSourceSince is like SourceSince, but leaves the source in the client's character set.
+func (r *Scanner) RawSourceSince(from int) string {
 	for from < r.PrevEnd && (r.text[from] <= ' ' || r.text[from] == 0x7f) {
 		from++
 	}
-	if r.charset.utf8 && len(r.commentRanges) == 0 {
+	if len(r.commentRanges) == 0 {
 		return r.Slice(from, r.PrevEnd)
 	}
 	var text []byte
@@ -57,7 +66,7 @@ func (r *Scanner) SourceSince(from int) string {
 			}
 		}
 	}
-	return string(r.charset.toUTF8(append(text, r.text[from:r.PrevEnd]...)))
+	return string(append(text, r.text[from:r.PrevEnd]...))
 }
 
 // ColumnLabel converts a string literal to a result column name, in UTF-8 and starting at its first visible
