@@ -86,3 +86,29 @@ func TestViewNamesAreStoredInTheClientCharset(t *testing.T) {
 		t.Errorf("%q, %v", file, err)
 	}
 }
+
+// A function's return type is stored as 0.3.0 and 1.0.0-rc1 stored it, so that each release can run the other's functions.
+func TestStoredReturnType(t *testing.T) {
+	for _, c := range []struct{ client, member, charset, stored, want string }{
+		{"latin1", "\xe9", "utf8", "\xe9", "C3A9"},
+		{"latin1", "я", "utf8mb4", "я", "C391C28F"}, // the client really sends UTF-8
+		{"gbk", "\x81\x5c", "utf8", "\x81\x5c", "E4B997"},
+		{"latin1", "\xe9", "binary", "\xe9", "E9"},
+		{"latin1", "\xe9", "latin1", "é", "E9"},
+	} {
+		h := newHouse(t)
+		if err := h.server.OpenAccounts(true); err != nil {
+			t.Fatal(err)
+		}
+		g := h.guest("test")
+		g.run("SET NAMES "+c.client, "")
+		g.run("CREATE FUNCTION f() RETURNS ENUM('"+c.member+"') CHARSET "+c.charset+" RETURN 1", "")
+		g.run("SELECT HEX(f())", c.want)
+		stored := fmt.Sprintf("%X", "enum('"+c.stored+"') CHARSET "+c.charset)
+		g.run("SELECT HEX(returns) FROM mysql.proc", stored)
+		g.run("UPDATE mysql.proc SET comment = 'old', returns = 0x"+stored, "") // reloads the programs
+		g.run("SELECT HEX(f())", c.want)
+		g.run("ALTER FUNCTION f NO SQL", "")
+		g.run("SELECT HEX(returns) FROM mysql.proc", stored)
+	}
+}

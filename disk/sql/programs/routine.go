@@ -34,6 +34,9 @@ func DefineRoutine(q *ast.CreateRoutine, schema, returns string, c Attributes) *
 	if q.Definer != nil && !q.Definer.Current {
 		c.Definer = q.Definer.User + "@" + q.Definer.Host
 	}
+	if returnCharset(returns) == "binary" { // the members of an ENUM or SET still have the client's bytes
+		returns = FromClient(returns, c.Client)
+	}
 	return &Routine{Attributes: c, Schema: schema, Name: q.Name, Function: q.Function, Parameters: q.Params, Returns: returns, Body: q.Text,
 		Comment: string(q.Options.Comment), Options: q.Options}
 }
@@ -157,12 +160,30 @@ func RoutineFromRow(row []values.Value) *Routine {
 		at, _ := time.ParseInLocation(time.DateTime, t(i), time.Local)
 		return at
 	}
+	returns := t(7)
+	if isStoredInClientCharset(returns) {
+		returns = FromClient(returns, collation.DefaultOf(t(14)))
+	}
 	return &Routine{
 		Attributes: Attributes{Definer: t(9), Mode: eval.Mode(row[12].Uint()), Client: collation.DefaultOf(t(14)), Connection: collation.ByName(t(15)),
 			SchemaCollation: collation.ByName(t(16)), Created: when(10), Modified: when(11)},
-		Schema: t(0), Name: t(1), Function: t(2) == "FUNCTION", Parameters: t(6), Returns: t(7), Body: storedBody(t(8), t(17), t(14)), Comment: t(13),
+		Schema: t(0), Name: t(1), Function: t(2) == "FUNCTION", Parameters: t(6), Returns: returns, Body: storedBody(t(8), t(17), t(14)), Comment: t(13),
 		Options: ast.RoutineOptions{Data: strings.ReplaceAll(t(3), "_", " "), Deterministic: t(4) == "YES", Security: t(5)},
 	}
+}
+
+// isStoredInClientCharset reports whether mysql.proc has the ENUM or SET members of a return type in the creator's
+// character set instead of UTF-8. Releases 0.3.0 and 1.0.0-rc1 store and read the members of these types that way.
+func isStoredInClientCharset(returns string) bool {
+	charset := returnCharset(returns)
+	return charset == "binary" || strings.HasPrefix(charset, "utf8")
+}
+
+// returnCharset returns the name of a return type's character set, or "" if the type has none.
+func returnCharset(returns string) string {
+	_, rest, _ := strings.Cut(returns[strings.LastIndexByte(returns, ')')+1:], " CHARSET ")
+	name, _, _ := strings.Cut(rest, " ")
+	return name
 }
 
 // storedBody returns the body of a stored routine or event in its creator's character set. The column body_utf8 is not
@@ -190,7 +211,11 @@ func (r *Routine) ReplaceSQL() string {
 	if r.Options.Data != "" {
 		data = strings.ReplaceAll(r.Options.Data, " ", "_")
 	}
-	cells := []string{r.Schema, r.Name, r.Kind(), r.Name, "SQL", data, deterministic, security, r.Parameters, r.Returns, r.Body, r.Definer,
+	returns := r.Returns
+	if isStoredInClientCharset(returns) {
+		returns = ToClient(returns, r.Client)
+	}
+	cells := []string{r.Schema, r.Name, r.Kind(), r.Name, "SQL", data, deterministic, security, r.Parameters, returns, r.Body, r.Definer,
 		r.Created.Format(time.DateTime), r.Modified.Format(time.DateTime), storedMode(r.Mode), r.Comment, client, connection, schemas, FromClient(r.Body, r.Client)}
 	for i := range cells {
 		cells[i] = quoteString(cells[i])
