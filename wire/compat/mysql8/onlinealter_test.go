@@ -32,6 +32,9 @@ var twinChanges = []string{
 	"UPDATE $t SET u = NULL WHERE u = $b; UPDATE $t SET u = $b WHERE id = 'k$a'",
 	"DELETE FROM $t WHERE id = 'k$a'",
 	"REPLACE $t (id, u, body) VALUES ('k$a', $b, 'all new')",
+	"INSERT $t (id, body) VALUES ('k$a', 'all new') ON DUPLICATE KEY UPDATE body = 'all again'",
+	"UPDATE $t JOIN parent ON p = parent.id SET body = 'all joined$b' WHERE parent.id IN (3$a, 3$b)",
+	"REPLACE $t (id, body) VALUES ('n$a', 'all kept'); SAVEPOINT s; DELETE FROM $t WHERE id IN ('n$a', 'k$b'); ROLLBACK TO s",
 }
 
 // changeTwins makes random changes until the server is gone.
@@ -92,6 +95,7 @@ func TestOnlineAlter(t *testing.T) {
 		if err := <-altered; err != nil {
 			t.Error(err)
 		}
+		s.Must("ALTER TABLE t ADD KEY (body(%d), u), ADD UNIQUE (id, twice)", 8+round) // in place
 		group.Go(func() { c.Each("ALTER TABLE app.t FORCE", nil) })
 		awaitWrites(int64(10 + 40*round))
 		s.Kill()
