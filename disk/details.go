@@ -7,6 +7,8 @@ type Details struct {
 	// Lags marks a copy that ALTER TABLE fills while the original changes. Its foreign keys have no effect until it replaces
 	// the original.
 	Lags bool
+	// AddsPartitions marks new partitions of an existing table. Snapshots from before their creation may read them.
+	AddsPartitions bool `json:"-"`
 
 	AutoIncrement  uint64 // the next value; 0: unknown
 	ForeignKeys    []ForeignKey

@@ -54,7 +54,9 @@ func (d *Dir) ChangePartitions(now *disk.Table, details *disk.Details) error {
 	}
 	lists := formatPartitionList(old) + "/" + formatPartitionList(list)
 	return d.runLoggedPartitionDDL(intentChangePartitions, now.Path, lists, func() error {
-		err := d.createEachPartition(now, added, details)
+		adding := *details
+		adding.AddsPartitions = true
+		err := d.createEachPartition(now, added, &adding)
 		if err == nil {
 			err = d.writeAtomically(now.Path+nextDefinitionSuffix, definition)
 		}

@@ -60,7 +60,7 @@ func (d *Dir) createEachPartition(t *disk.Table, list []frm.Partition, details *
 		part := partitionTable(t, t.Path, &list[i])
 		engine, err := d.engineFor(part)
 		if err == nil {
-			err = engine.Create(part, &disk.Details{AutoIncrement: details.AutoIncrement, MayCompress: details.MayCompress})
+			err = engine.Create(part, &disk.Details{AutoIncrement: details.AutoIncrement, MayCompress: details.MayCompress, AddsPartitions: details.AddsPartitions})
 		}
 		if err != nil {
 			return err

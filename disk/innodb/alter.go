@@ -138,6 +138,14 @@ func (e *Engine) copyCompleteFrom(path string, original *tableEntry) uint64 {
 	return original.completeFrom
 }
 
+// refuseOpenSnapshots keeps the snapshots that are open from reading a table that has just been created or truncated, if the
+// personality asks for that. They would find it empty, whatever rows its name stood for. The latch and mu are held.
+func (e *Engine) refuseOpenSnapshots(entry *tableEntry) {
+	if e.personality.RefusesSnapshotsOlderThanTable() {
+		entry.completeFrom = e.store.NextSeq()
+	}
+}
+
 // inheritState creates the state of r from the table's evicted state, so that open snapshots stay valid. The latch and
 // mu are held.
 func (e *Engine) inheritState(old *tableState, r *openTable) {

@@ -99,7 +99,11 @@ func (e *Engine) Create(t *disk.Table, d *disk.Details) error {
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", t, err)
 		}
-		return func() { e.tables[t.Path] = entry }, nil
+		return func() {
+			if e.tables[t.Path] = entry; !disk.IsAlterCopy(collation.TableName(path.Base(t.Path))) && (d == nil || !d.AddsPartitions) {
+				e.refuseOpenSnapshots(entry)
+			}
+		}, nil
 	})
 	if err != nil && e.Failed() == nil { // after a fatal error the redo log may contain the table
 		err = errors.Join(err, e.dropFile(t.Path+".ibd"), e.syncFolders(t.Path, t.Path))
@@ -693,6 +697,7 @@ func (e *Engine) Truncate(t *disk.Table) error {
 		}
 		return func() {
 			e.evictDroppedTable(t.Path)
+			e.refuseOpenSnapshots(&fresh)
 			e.tables[t.Path] = &fresh
 		}, err
 	}, func() error {

@@ -25,7 +25,7 @@ type tableEntry struct {
 	lags               bool              // see disk.Details.Lags
 	pendingRenames     disk.Renames      // see disk.Details.RenamedColumns
 	autoIncrement      uint64            // the initial value given at creation; not stored in the dictionary
-	completeFrom       uint64            // older snapshots cannot read the table, because ALTER TABLE copied only the latest rows
+	completeFrom       uint64            // older snapshots cannot read the table; see copyCompleteFrom and refuseOpenSnapshots
 }
 
 type indexEntry struct {

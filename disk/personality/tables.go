@@ -63,6 +63,10 @@ func (p Personality) StampsBeforeTriggers() bool { return p == MySQL84 }
 // takes a metadata lock. Every deadlock then rolls back and ends its victim's transaction.
 func (p Personality) FavorsDDL() bool { return p == MySQL84 }
 
+// RefusesSnapshotsOlderThanTable reports whether a snapshot from before CREATE TABLE or TRUNCATE gets an error, instead of an
+// empty table.
+func (p Personality) RefusesSnapshotsOlderThanTable() bool { return p == MySQL84 }
+
 // RenamesLockedTables reports whether RENAME TABLE works under LOCK TABLES, and a renamed table stays locked.
 func (p Personality) RenamesLockedTables() bool { return p == MySQL84 }
 

@@ -236,6 +236,43 @@ func TestSnapshotOutlastsRename(t *testing.T) {
 	}
 }
 
+// A dump must fail, rather than find a table empty that was replaced or reloaded after its snapshot.
+func TestSnapshotOlderThanTable(t *testing.T) {
+	const refused, ranges = "Table definition has changed", "PARTITION BY RANGE (id) (PARTITION a VALUES LESS THAN (5))"
+	h := newHouse84(t)
+	g, dump := h.guest("test"), h.guest("test")
+	swap := "CREATE TABLE u LIKE t; ALTER TABLE u ADD c INT; INSERT u (id) SELECT id FROM t; RENAME TABLE t TO old, u TO t; DROP TABLE old"
+	for _, c := range []struct{ options, change, want string }{
+		{"", swap, refused},
+		{ranges, "CREATE TABLE u LIKE t; INSERT u SELECT id FROM t; DROP TABLE t; RENAME TABLE u TO t", refused},
+		{"", "DROP TABLE t; CREATE TABLE t (id INT PRIMARY KEY) SELECT 1 id", refused},
+		{"", "TRUNCATE t; INSERT t VALUES (1)", refused},
+		{ranges, "ALTER TABLE t TRUNCATE PARTITION a; INSERT t VALUES (1)", refused},
+		{ranges, "ALTER TABLE t ADD PARTITION (PARTITION b VALUES LESS THAN (9))", "\n1\n"},
+		{"", "ALTER TABLE t ADD c INT", "\n1\n"},
+	} {
+		g.run("CREATE TABLE t (id INT PRIMARY KEY) "+c.options+" SELECT 1 id", "")
+		dump.run("START TRANSACTION WITH CONSISTENT SNAPSHOT", "")
+		for statement := range strings.SplitSeq(c.change, "; ") {
+			g.run(statement, "")
+		}
+		dump.run("SELECT SUM(id) FROM t", c.want)
+		dump.run("SELECT id FROM t WHERE id = 1", c.want)
+		dump.run("SHOW INDEX FROM t", "PRIMARY")
+		dump.run("COMMIT", "")
+		dump.run("SELECT SUM(id) FROM t", "\n1\n")
+		g.run("DROP TABLE t", "")
+	}
+
+	g.run("CREATE TABLE t (id INT)", "")
+	dump.run("START TRANSACTION WITH CONSISTENT SNAPSHOT", "") // no commit since the table was created
+	dump.run("SELECT COUNT(*) FROM t", "\n0\n")
+	dump.run("CREATE TEMPORARY TABLE own (id INT) SELECT 1 id", "")
+	dump.run("SELECT id FROM own", "\n1\n")
+	dump.run("CREATE TEMPORARY TABLE later SELECT id FROM own", "")
+	dump.run("SELECT id FROM later", "\n1\n")
+}
+
 // TestSnapshotOutlastsLargeRollback reads a secondary index after the rollback of a large update, which had spilled on
 // top of a row version newer than the snapshot.
 func TestSnapshotOutlastsLargeRollback(t *testing.T) {

@@ -21,6 +21,9 @@ func (s *Store) MarkLoaded(r *TableVersions, id uint64) {
 // Seq returns the sequence number of the last commit. The latch is held exclusively.
 func (s *Store) Seq() uint64 { return s.seq.Load() }
 
+// NextSeq takes a sequence number that all open snapshots predate, and no later one. The latch is held exclusively.
+func (s *Store) NextSeq() uint64 { return s.seq.Add(1) }
+
 // ChangedSeq returns the last commit that may have changed the table. The latch is held exclusively.
 func (r *TableVersions) ChangedSeq() uint64 { return max(r.changedSeq, r.loggedSeq) }
 
