@@ -142,7 +142,11 @@ func (r *Recorder) appendFileFormat(text []byte, q *ast.LoadData) []byte {
 		text = append(text, " OPTIONALLY "...)
 	}
 	text = r.appendOption(text, " ENCLOSED BY ", f.Enclosed, "")
-	text = r.appendOption(text, " ESCAPED BY ", f.Escaped, `\`)
+	escape := `\`
+	if r.session.Mode&eval.ModeNoBackslashEscapes != 0 {
+		escape = ""
+	}
+	text = r.appendOption(text, " ESCAPED BY ", f.Escaped, escape)
 	if text = r.appendOption(text, " LINES TERMINATED BY ", f.LinesTerminated, "\n"); len(f.LinesStarting) > 0 {
 		text = r.appendOption(text, " STARTING BY ", f.LinesStarting, "")
 	}
