@@ -94,9 +94,6 @@ func (r *Recorder) Event(d *Definition) []byte {
 func (r *Recorder) definitionContext(d *Definition) (events []byte) {
 	create, _ := d.Tree.(*ast.CreateTable)
 	alter, _ := d.Tree.(*ast.AlterTable)
-	if r.server.Replicated && create == nil && alter == nil { // only restores repeat a cluster's DDL as text
-		return nil
-	}
 	if alter != nil && slices.ContainsFunc(alter.Specs, func(c ast.AlterSpec) bool {
 		return c.Kind == ast.ChangePartitions && c.Operation == ast.PartitionTruncate
 	}) {
