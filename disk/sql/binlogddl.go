@@ -368,6 +368,9 @@ func (l *sessionLog) describeProgram(d *loggedDDL, statement ast.Statement) (_ *
 		warnings, count := s.stmt.warnings, s.dmlState.WarningCount
 		if made, err := s.schemaChange().defineRoutine(q); err == nil { // if this fails, the statement fails too
 			d.Text = made.LoggedCreate(q.Schema != "", q.IfNotExists)
+			if made.Definer != s.evalSession.Account && s.client.replicator == nil { // see replicator.grantToCreator
+				d.InvokerUser, d.InvokerHost = programs.SplitDefiner(s.evalSession.Account)
+			}
 		}
 		s.stmt.warnings, s.dmlState.WarningCount = warnings, count
 	case *ast.AlterRoutine:

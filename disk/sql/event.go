@@ -38,6 +38,9 @@ func (s schemaChange) createEvent(q *ast.CreateEvent, schema string) error {
 		return err
 	}
 	made.Zone, made.Originator = s.variables.Text("time_zone"), uint32(s.server.variables.Number("server_id"))
+	if r := s.client.replicator; r != nil && r.replay != nil { // a restore does not have the server's server_id
+		made.Originator = r.origin
+	}
 	if made.IsExpired(s.evalSession.Now) {
 		if !made.Preserve {
 			s.warn("Note", errno.New(errno.EventCannotCreateInThePast))

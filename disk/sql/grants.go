@@ -194,6 +194,7 @@ func (s accountChange) writeGrantTables(change func(a *accounts.Accounts, by *ac
 	r := s.session.client.replicator
 	changes, failed := change(a, &accounts.Grantor{
 		AssumesObjects: r != nil && r.replay != nil && r.replay.options.Replica,
+		AssumesRoles:   r != nil && r.replay != nil,
 		Context:        rights, Schema: s.session.schema, NoAutoCreate: s.session.evalSession.Mode&eval.ModeNoAutoCreateUser != 0, OldPasswords: s.session.variables.OldPasswords,
 		SafeCreate: s.session.server.options.SafeUserCreate, Columns: s.columnNames, Now: s.session.evalSession.Now, Warn: s.session.warn,
 		RoutineExists: func(schema, name string, function bool) bool {

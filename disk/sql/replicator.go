@@ -505,12 +505,17 @@ func (s *Session) grantsAutomatically() bool {
 	return checked && s.server.variables.Text("automatic_sp_privileges") == "ON"
 }
 
-// grantToDefiner gives a replicated routine's definer the privileges that the routine's creator got on the master.
-func grantToDefiner(a *accounts.Accounts, by accounts.Grantor, r *programs.Routine) ([]accounts.Change, error) {
-	if by.Context = by.Context.ForDefiner(programs.SplitDefiner(r.Definer)); by.Context == nil {
+// grantToCreator applies automatic_sp_privileges to a logged routine. As in MySQL, a slave takes the definer for the
+// creator. A restore uses the event's invoker, which is logged if the two differ.
+func (r *replicator) grantToCreator(a *accounts.Accounts, by accounts.Grantor, made *programs.Routine) ([]accounts.Change, error) {
+	user, host := programs.SplitDefiner(made.Definer)
+	if q := r.running; r.replay != nil && q.InvokerUser+q.InvokerHost != "" {
+		user, host = q.InvokerUser, q.InvokerHost
+	}
+	if by.Context = by.Context.ForDefiner(user, host); by.Context == nil {
 		return nil, nil
 	}
-	return a.GrantToCreator(&by, r.Schema, r.Name, r.Function)
+	return a.GrantToCreator(&by, made.Schema, made.Name, made.Function)
 }
 
 // replicatedConnections holds the temporary tables of the masters' connections. They outlast STOP SLAVE.

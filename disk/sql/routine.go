@@ -76,8 +76,8 @@ func (s schemaChange) createRoutine(q *ast.CreateRoutine) error {
 		return nil
 	}
 	return s.accountChange().changeGrantTables(func(a *accounts.Accounts, by *accounts.Grantor) ([]accounts.Change, error) {
-		if s.client.replicator != nil {
-			return grantToDefiner(a, *by, made)
+		if r := s.client.replicator; r != nil {
+			return r.grantToCreator(a, *by, made)
 		}
 		return a.GrantToCreator(by, made.Schema, made.Name, made.Function)
 	})

@@ -32,6 +32,8 @@ type Grantor struct {
 	RoutineExists func(schema, name string, function bool) bool
 	// AssumesObjects skips those checks. The restore of a cluster's home shard cannot see the objects of other shards.
 	AssumesObjects bool
+	// AssumesRoles accepts default roles that were not granted. A restore does not know mandatory_roles.
+	AssumesRoles bool
 }
 
 // resolveAccount resolves CURRENT_USER and lower-cases the host. It removes trailing spaces, as the grant tables do.

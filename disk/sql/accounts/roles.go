@@ -86,8 +86,14 @@ func (a *Accounts) selectRoles(member Name, set *ast.RoleSet) (named []Name, err
 	return slices.DeleteFunc(granted, func(n Name) bool { return slices.Contains(named, n) == set.All }), nil
 }
 
-func (a *Accounts) setDefaultRoles(member Name, set *ast.RoleSet) ([]Change, error) {
+func (a *Accounts) setDefaultRoles(member Name, set *ast.RoleSet, assumed bool) ([]Change, error) {
 	roles, err := a.selectRoles(member, set)
+	if err != nil && assumed {
+		for _, role := range set.Roles {
+			roles = append(roles, nameOf(role, member))
+		}
+		err = nil
+	}
 	changes := []Change{{Table: "default_roles", Key: accountKey(member.User, member.Host)}}
 	for _, role := range roles {
 		changes = append(changes, Change{"default_roles", membership{role: role, member: member}.defaultKey(), map[string]string{}})

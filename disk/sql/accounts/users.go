@@ -122,7 +122,7 @@ func (a *Accounts) Alter(s *ast.CreateUser, by *Grantor) (changes []Change, err 
 
 func (a *Accounts) alterUser(s *ast.CreateUser, u *ast.User, old *userRow, by *Grantor) ([]Change, error) {
 	if s.DefaultRoles != nil {
-		return a.setDefaultRoles(by.nameOf(u.Account), s.DefaultRoles)
+		return a.setDefaultRoles(by.nameOf(u.Account), s.DefaultRoles, by.AssumesRoles)
 	}
 	set, err := a.userColumns(s, u, old, by)
 	if len(set) == 0 {
