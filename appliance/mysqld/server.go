@@ -50,8 +50,8 @@ type Server struct {
 // when a client shuts the server down.
 func Open(c *Config, stop func()) (*Server, error) { return open(c, nil, slog.Default(), stop) }
 
-// ReportLeaks is for tests; see sql.Server.ReportLeaks.
-func (s *Server) ReportLeaks(report func(args ...any)) { s.engine.ReportLeaks(report) }
+// SQL returns the SQL server, for tests.
+func (m *Server) SQL() *sql.Server { return m.engine.Server }
 
 // CheckNotRestoring refuses a data directory that a restore has not finished, also as a part of a node's data folder.
 // Call it before creating any file there, because a restore needs an empty directory.

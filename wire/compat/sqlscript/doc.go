@@ -7,6 +7,8 @@
 // A test also fails if a statement leaves a transaction, a lock or a flag behind (sql.Server.ReportLeaks).
 //
 // TestScriptsThroughViews also reads the queries of some packages through views, to check the text that a view stores.
+// TestScriptsThroughRestores replays the binary log of each script on a second server, and compares the two servers after
+// every change. The gate runs a sample of the scripts, and the long tier runs all.
 //
 // # Format
 //

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	panda "github.com/pandabeardb/panda/appliance/mysqld"
+	"github.com/pandabeardb/panda/disk/sql"
 	"github.com/pandabeardb/panda/wire/compat/mysqld"
 )
 
@@ -47,14 +48,14 @@ var newerJudges = map[string]func(testing.TB, string, ...string) *mysqld.Server{
 
 func isFor84(file string) bool { return strings.HasPrefix(filepath.Base(file), "mysql8-") }
 
-const noSync = "--innodb-flush-log-at-trx-commit=0"
+const noSync, as84 = "--innodb-flush-log-at-trx-commit=0", "--panda-mysql-version=8.4"
 
 // StartServer starts panda in this process, or MySQL for -rewrite, and returns its socket.
 func StartServer(t *testing.T) string {
 	if *Rewrite {
 		return mysqld.Start(t, mysqld.NewDir(t), "--skip-grant-tables=0", noSync).Socket()
 	}
-	return startPanda(t)
+	return startPanda(t).socket
 }
 
 // startServer84 is like StartServer, for the 8.4 personality and MySQL 8.4.
@@ -62,27 +63,38 @@ func startServer84(t *testing.T) string {
 	if *Rewrite {
 		return mysqld.StartMySQL84(t, t.TempDir(), "--skip-log-bin", "--secure-file-priv=", noSync).Socket()
 	}
-	return startPanda(t, "--panda-mysql-version=8.4")
+	return startPanda(t, as84).socket
 }
 
-func startPanda(t *testing.T, options ...string) string {
+// A server is a panda in this process.
+type server struct {
+	*sql.Server
+	socket string
+}
+
+func configure(t *testing.T, options ...string) *panda.Config {
 	socket := filepath.Join(t.TempDir(), "socket")
 	config, exit := panda.Read(append([]string{"--no-defaults", "--datadir=" + t.TempDir(), "--tmpdir=" + t.TempDir(), "--socket=" + socket,
 		"--skip-networking", "--max-allowed-packet=64M", noSync}, options...))
 	if exit != nil {
 		t.Fatal(exit)
 	}
-	server, err := panda.Open(config, func() {})
+	return config
+}
+
+func startPanda(t *testing.T, options ...string) server {
+	config := configure(t, options...)
+	opened, err := panda.Open(config, func() {})
 	if err != nil {
 		t.Fatal(err)
 	}
-	server.ReportLeaks(t.Error)
+	opened.SQL().ReportLeaks(t.Error)
 	t.Cleanup(func() {
-		if err := server.Close(); err != nil {
+		if err := opened.Close(); err != nil {
 			t.Error(err)
 		}
 	})
-	return socket
+	return server{opened.SQL(), config.Socket}
 }
 
 func runFile(t *testing.T, socket, file string) { runAdapted(t, socket, file, nil) }

@@ -49,8 +49,11 @@ func TestScriptsThroughViews(t *testing.T) {
 	}
 }
 
-func differsInViews(text string) bool {
-	for part := range differentInViews {
+func differsInViews(text string) bool { return isListed(differentInViews, text) }
+
+// isListed reports whether a text contains a key of the map.
+func isListed(parts map[string]string, text string) bool {
+	for part := range parts {
 		if strings.Contains(text, part) {
 			return true
 		}
