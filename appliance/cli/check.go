@@ -14,6 +14,7 @@ import (
 	"github.com/pandabeardb/panda/appliance/config"
 	"github.com/pandabeardb/panda/disk/datadir"
 	"github.com/pandabeardb/panda/disk/frm"
+	"github.com/pandabeardb/panda/disk/innodb"
 )
 
 const checkLong = `Verify the files of a stopped MySQL or panda server.
@@ -117,6 +118,8 @@ func (r *checkRun) checkDirectory(path string, args []string) (err error) {
 	defer r.dir.Close()
 	if err := r.dir.Unclean(); errors.Is(err, datadir.ErrRunning) {
 		return errors.New("a server is running on this directory; stop it, or use CHECK TABLE")
+	} else if errors.Is(err, innodb.ErrPrepared) {
+		return err
 	} else if err != nil && !datadir.IsDamage(err) {
 		return fmt.Errorf("%w; start the server once and stop it, which recovers the files", err)
 	} else if err != nil {

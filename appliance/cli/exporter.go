@@ -21,7 +21,8 @@ type exporter struct {
 	parts  []exportPart // everything to write, in an order in which a server can load it
 	broken error        // definitions that are lost or could not be read
 
-	done atomic.Int64 // bytes of the tables' files
+	done    atomic.Int64  // bytes of the tables' files
+	skipped *atomic.Int64 // damaged places that --force has skipped
 }
 
 // An exportPart is a unit of output that gets its own file.
@@ -35,8 +36,8 @@ type exportTable struct {
 	table *disk.Table
 }
 
-func newExporter(o *exportOptions, chosen *exportChoice) (*exporter, error) {
-	e := &exporter{dir: chosen.dir, o: o, broken: findLosses(chosen)}
+func newExporter(o *exportOptions, chosen *exportChoice, skipped *atomic.Int64) (*exporter, error) {
+	e := &exporter{dir: chosen.dir, o: o, broken: findLosses(chosen), skipped: skipped}
 	var views []exportView
 	filled := map[string]bool{} // the databases that have tables or views
 	for _, name := range chosen.tables {
@@ -142,6 +143,9 @@ func (e *exporter) table(out *exportStream, t *exportTable) (err error) {
 	for _, w := range columns {
 		if w.damaged > 0 {
 			err = errors.Join(err, fmt.Errorf("%d documents in column %s are damaged, and were written as JSON's null", w.damaged, w.column.Name))
+		}
+		if w.replaced > 0 {
+			err = errors.Join(err, fmt.Errorf("%d values in column %s have bytes without a Unicode character, which were replaced; --format sql keeps them", w.replaced, w.column.Name))
 		}
 	}
 	if err == nil || errors.Is(err, datadir.ErrUnsupportedEngine) { // the error names the table

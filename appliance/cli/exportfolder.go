@@ -31,7 +31,11 @@ func (e *exporter) toFolder(folder string) error {
 		files = e.fileNames()
 		total = int64(len(files))
 	)
-	for range min(total, int64(runtime.GOMAXPROCS(0))) {
+	workers := min(total, int64(runtime.GOMAXPROCS(0)))
+	if e.o.force { // so that skipped damage belongs to the file that is being written
+		workers = 1
+	}
+	for range workers {
 		wait.Add(1)
 		go func() {
 			defer wait.Done()
@@ -55,10 +59,10 @@ func (e *exporter) toFile(name string, write func(*exportStream) error) (unread,
 	if err != nil {
 		return nil, err
 	}
-	out := e.stream(f)
+	out, skipped := e.stream(f), e.skipped.Load()
 	unread = write(out)
 	unwritten = cmp.Or(out.Flush(), f.Sync(), f.Close())
-	if unread == nil && unwritten == nil {
+	if unread == nil && unwritten == nil && e.skipped.Load() == skipped {
 		unwritten = durable.Rename(name+partEnd, name)
 	}
 	return unread, unwritten

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/pandabeardb/panda/appliance/sqlshell"
 	"github.com/pandabeardb/panda/disk"
@@ -42,6 +43,9 @@ type columnWriter struct {
 	exact   bool // the value is valid in its character set
 	back    []byte
 
+	ambiguous bool // an ENUM or SET in which one text can stand for several values
+	replaced  int  // the number of values that lost bytes in CSV or JSON
+
 	document jsondoc.Value // the last value of a JSON column
 	damaged  int           // the number of JSON values that could not be read
 }
@@ -53,7 +57,7 @@ func newColumnWriters(t *disk.Table) []columnWriter {
 		if c.Functional { // such columns come last
 			return writers[:i]
 		}
-		writers[i] = columnWriter{column: c, kind: kindOf(c), charset: collation.CharsetOf(c.Collation)}
+		writers[i] = columnWriter{column: c, kind: kindOf(c), charset: collation.CharsetOf(c.Collation), ambiguous: hasAmbiguousMembers(c)}
 	}
 	return writers
 }
@@ -62,7 +66,7 @@ func kindOf(c *disk.Column) valueKind {
 	switch {
 	case c.Type.IsInteger() || c.Type == disk.TypeFloat || c.Type == disk.TypeDouble || c.Type == disk.TypeDecimal || c.Type == disk.TypeOldDecimal:
 		return kindNumber
-	case c.Type == disk.TypeJSON:
+	case c.Type == disk.TypeJSON || len(c.Values) > 0:
 		return kindText
 	case c.Type == disk.TypeBit || c.Type.IsString() && !c.IsText():
 		return kindBytes
@@ -77,7 +81,7 @@ var negativeZero = []byte("-0")
 // value returns a value as UTF-8 text or as raw bytes. The result is valid until the next call.
 func (w *columnWriter) value(value []byte, form disk.Form) []byte {
 	if w.column.Type == disk.TypeFloat && w.column.Decimals() > 30 { // print all digits, whereas the server prints only six
-		w.raw = strconv.AppendFloat(w.raw[:0], float64(math.Float32frombits(uint32(disk.FormRow.Uint(value)))), 'g', -1, 32)
+		w.raw = appendFloat(w.raw[:0], math.Float32frombits(uint32(disk.FormRow.Uint(value))))
 		return w.raw
 	}
 	if w.column.Type == disk.TypeJSON {
@@ -99,22 +103,54 @@ func (w *columnWriter) value(value []byte, form disk.Form) []byte {
 	return w.text
 }
 
+// appendFloat appends the digits that give the same FLOAT to a server, which reads them as a DOUBLE and rounds again.
+func appendFloat(dst []byte, f float32) []byte {
+	short := strconv.AppendFloat(dst, float64(f), 'g', -1, 32)
+	if read, _ := strconv.ParseFloat(string(short[len(dst):]), 64); float32(read) != f {
+		return strconv.AppendFloat(dst, float64(f), 'g', -1, 64)
+	}
+	return short
+}
+
+// unicodeValue is like value, for the formats that cannot write text in another character set.
+func (w *columnWriter) unicodeValue(value []byte, form disk.Form) []byte {
+	text := w.value(value, form)
+	if w.kind != kindText || w.column.Type == disk.TypeJSON || w.exact && utf8.Valid(text) {
+		return text
+	}
+	w.replaced++
+	return bytes.ToValidUTF8(text, []byte("\ufffd"))
+}
+
 // survivesUTF8 reports whether a server would convert the text of the last value back to the same bytes. Character sets such
 // as cp932 have several codes for one character.
 func (w *columnWriter) survivesUTF8() bool {
-	isMember := len(w.column.Values) > 0 // it must match the definition, which is converted too
-	if !w.exact || isMember || strings.HasPrefix(w.charset.Name(), "utf8") {
-		return w.exact
+	switch name := w.charset.Name(); {
+	case !w.exact || !utf8.Valid(w.text):
+		return false
+	case strings.HasPrefix(name, "utf8"):
+		return true
+	case bytes.ContainsAny(w.text, unlikeASCII[name]):
+		return false
 	}
 	w.back, _ = values.ConvertCharset(w.back[:0], w.text, utf8mb4, w.column.Collation)
 	return bytes.Equal(w.back, w.raw)
 }
 
+// unlikeASCII has the ASCII characters that MySQL converts to other bytes.
+var unlikeASCII = map[string]string{"armscii8": "'(),-.", "sjis": `\`, "swe7": "@[\\]^`{|}~\x7f"}
+
 var utf8mb4 = collation.DefaultOf("utf8mb4")
 
-// hasEmptyMember reports whether the column is an ENUM or a SET in which the empty text stands for two values.
-func (w *columnWriter) hasEmptyMember() bool {
-	return slices.ContainsFunc(w.column.Values, func(member []byte) bool { return len(member) == 0 })
+// hasAmbiguousMembers reports whether an ENUM or SET has an empty member, or members that its collation considers equal.
+func hasAmbiguousMembers(c *disk.Column) bool {
+	if len(c.Values) == 0 {
+		return false
+	}
+	compare := collation.Comparer(c.Collation)
+	sorted := append(slices.Clone(c.Values), nil)
+	slices.SortFunc(sorted, compare)
+	return len(slices.CompactFunc(sorted, func(a, b []byte) bool { return compare(a, b) == 0 })) <= len(c.Values)
 }
 
 // csvFormat writes CSV as in RFC 4180. NULL is an empty field, and an empty string is "".
@@ -146,11 +182,11 @@ func (f *csvFormat) row(dst []byte, r *disk.Row) []byte {
 			continue
 		}
 		w := &f.columns[i]
-		switch text := w.value(value, r.Form); w.kind {
+		switch text := w.unicodeValue(value, r.Form); w.kind {
 		case kindBytes:
 			dst = sqlshell.AppendHex(dst, text)
 		case kindText:
-			dst = f.appendText(dst, bytes.ToValidUTF8(text, []byte("\ufffd")))
+			dst = f.appendText(dst, text)
 		default:
 			dst = append(dst, text...)
 		}
@@ -201,7 +237,7 @@ func (f *jsonFormat) row(dst []byte, r *disk.Row) []byte {
 			continue
 		}
 		w := &f.columns[i]
-		switch text := w.value(value, r.Form); w.kind {
+		switch text := w.unicodeValue(value, r.Form); w.kind {
 		case kindNumber:
 			if w.column.Zerofill() && len(text) > 1 || w.column.Type == disk.TypeYear || w.column.Type == disk.TypeOldDecimal {
 				dst = append(append(append(dst, '"'), text...), '"') // JSON numbers cannot have leading zeros
@@ -229,6 +265,17 @@ const sqlStatementBytes = 1000 << 10
 
 const nextRow = ",\n"
 
+// decimalDigitsMax is the length up to which a server reads a number without an exponent correctly.
+const decimalDigitsMax = 65
+
+// appendFullYear appends a stored YEAR with its century, which a YEAR(2) keeps but does not show.
+func appendFullYear(dst []byte, stored uint64) []byte {
+	if stored == 0 {
+		return append(dst, "'0000'"...) // the number 0 would mean 2000
+	}
+	return strconv.AppendUint(dst, 1900+stored, 10)
+}
+
 func (f *sqlFormat) begin(dst []byte) []byte { return dst }
 
 func (f *sqlFormat) row(dst []byte, r *disk.Row) []byte {
@@ -255,6 +302,10 @@ func (f *sqlFormat) row(dst []byte, r *disk.Row) []byte {
 		switch text := w.value(value, r.Form); {
 		case w.kind == kindNumber && bytes.Equal(text, negativeZero):
 			dst = append(dst, "-0e0"...) // -0 is an integer, which has no sign
+		case w.column.Type == disk.TypeYear && w.column.Length == 2:
+			dst = appendFullYear(dst, r.Form.Uint(value))
+		case (w.column.Type == disk.TypeDouble || w.column.Type == disk.TypeFloat) && len(text) > decimalDigitsMax && bytes.IndexByte(text, 'e') < 0:
+			dst = append(append(dst, text...), "e0"...)
 		case w.kind == kindNumber:
 			dst = append(dst, text...)
 		case w.column.Type == disk.TypeJSON && hasTypedValue(w.document):
@@ -265,7 +316,7 @@ func (f *sqlFormat) row(dst []byte, r *disk.Row) []byte {
 			dst = strconv.AppendUint(dst, disk.FormIndex.Uint(text), 10)
 		case w.kind == kindBytes && len(text) > 0:
 			dst = sqlshell.AppendHex(dst, text)
-		case len(text) == 0 && w.hasEmptyMember():
+		case len(w.column.Values) > 0 && (w.ambiguous || !w.survivesUTF8()):
 			dst = strconv.AppendUint(dst, r.Form.Uint(value), 10)
 		case w.kind == kindText && !w.survivesUTF8():
 			dst = sqlshell.AppendHex(append(append(append(dst, '_'), w.charset.Name()...), ' '), w.raw)

@@ -70,8 +70,12 @@ func (e *exporter) sqlTable(out *exportStream, t *exportTable, rows disk.OpenTab
 			return nil, err
 		}
 	}
+	if details != nil && t.table.RowEngine() == disk.Archive && rows.Count() != 0 { // ARCHIVE refuses rows below its counter
+		plain := *details
+		plain.AutoIncrement, details = 0, &plain
+	}
 	out.WriteByte('\n')
-	out.Write(frm.Format{Personality: e.dir.Personality()}.AppendCreate(nil, t.table, details))
+	out.Write(frm.Format{Personality: e.dir.Personality(), Exact: true}.AppendCreate(nil, t.table, details))
 	out.WriteString(";\n")
 	insert := append(frm.Identifier([]byte("INSERT INTO "), t.table.Name), insertColumns(t.table)+" VALUES\n"...)
 	return &sqlFormat{columns: columns, insert: insert}, nil
@@ -102,8 +106,11 @@ func (e *exporter) triggers(out *exportStream, name datadir.Name) error {
 		return err
 	}
 	for _, t := range triggers {
-		charset := collation.CharsetOf(collation.DefaultOf(t.ClientCharset))
-		p := exportProgram{mode: t.SQLMode, connection: t.ConnectionCollation, schema: t.SchemaCollation, create: string(charset.AppendUTF8(nil, []byte(t.Create)))}
+		client := collation.DefaultOf(t.ClientCharset)
+		p := exportProgram{
+			create: string(collation.CharsetOf(client).AppendUTF8(nil, []byte(t.Create))), source: t.Create, client: client,
+			mode: t.SQLMode, connection: t.ConnectionCollation, schema: t.SchemaCollation,
+		}
 		if err = p.write(out); err != nil {
 			return err
 		}

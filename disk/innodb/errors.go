@@ -25,6 +25,8 @@ var (
 	ErrCorruptBlob = tablespace.ErrCorruptBlob
 	// ErrUnclean means that MySQL did not shut down cleanly.
 	ErrUnclean = tablespace.ErrUnclean
+	// ErrPrepared means that an XA transaction is still prepared.
+	ErrPrepared = tablespace.ErrPrepared
 	// ErrTooManyColumns means that the row format cannot store a table's columns.
 	ErrTooManyColumns = page.ErrTooManyFields
 	// ErrRedundantRowTooLong is disk.ErrRowTooLong for ROW_FORMAT=REDUNDANT, which has a lower limit.

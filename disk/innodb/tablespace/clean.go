@@ -131,7 +131,7 @@ func (s *Space) checkTransactions(newest uint64, canRollBack func([]byte) bool) 
 			case state == page.UndoActive && !accepted:
 				return fmt.Errorf("%w: a transaction was not finished", ErrUnclean)
 			case state == page.UndoPrepared && !accepted:
-				return fmt.Errorf("%w: a distributed transaction is prepared, and neither committed nor rolled back; XA RECOVER lists it on the server that prepared it", ErrUnclean)
+				return ErrPrepared
 			}
 		}
 	}

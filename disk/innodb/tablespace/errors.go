@@ -7,6 +7,8 @@ var (
 	ErrCorruptBlob = errors.New("a long value is broken")
 	// ErrUnclean means that MySQL did not shut down cleanly.
 	ErrUnclean = errors.New("the server did not stop cleanly")
+	// ErrPrepared means that an XA transaction is still prepared, which a restart does not change.
+	ErrPrepared = errors.New("an XA transaction is prepared; start the server that prepared it, find it with XA RECOVER, and end it with XA COMMIT or XA ROLLBACK")
 	// ErrOldLog means that the redo log is an older copy.
 	ErrOldLog = errors.New("the redo log is older than ibdata1")
 	// ErrOldSystemSpace means that the system tablespace is an older copy.

@@ -65,9 +65,12 @@ func SplitDefiner(definer string) (user, host string) {
 	return definer[:at], definer[at+1:]
 }
 
-// quoteComment quotes a string as SHOW CREATE does.
-func quoteComment(text []byte) string {
-	return "'" + strings.NewReplacer("'", "''", `\`, `\\`, "\n", `\n`, "\r", `\r`, "\x00", `\0`).Replace(string(text)) + "'"
+// quoteComment quotes a string so that it is read back in the program's sql_mode.
+func (c *Attributes) quoteComment(text string) string {
+	if c.Mode&eval.ModeNoBackslashEscapes != 0 {
+		return "'" + strings.ReplaceAll(text, "'", "''") + "'"
+	}
+	return "'" + strings.NewReplacer("'", "''", `\`, `\\`, "\n", `\n`, "\r", `\r`, "\x00", `\0`).Replace(text) + "'"
 }
 
 // TriggerText returns CREATE TRIGGER as it is stored in the table's .TRG file and printed by SHOW CREATE, in the

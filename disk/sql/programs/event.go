@@ -7,6 +7,7 @@ import (
 
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
+	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/parser"
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
@@ -268,13 +269,14 @@ func (d *EventDefinition) header() string {
 	if !d.Ends.IsZero() {
 		b.WriteString(" ENDS " + quotedTime(d.Ends))
 	}
-	b.WriteString(" ON COMPLETION ")
-	if !d.Preserve {
-		b.WriteString("NOT ")
+	if d.Preserve {
+		b.WriteString(" ON COMPLETION PRESERVE")
+	} else if d.Mode&eval.ModeHighNotPrecedence == 0 { // in that mode, MySQL 5.5 cannot parse this default
+		b.WriteString(" ON COMPLETION NOT PRESERVE")
 	}
-	b.WriteString("PRESERVE " + map[string]string{"ENABLED": "ENABLE", "DISABLED": "DISABLE", "SLAVESIDE_DISABLED": "DISABLE ON SLAVE"}[d.Status])
+	b.WriteString(" " + map[string]string{"ENABLED": "ENABLE", "DISABLED": "DISABLE", "SLAVESIDE_DISABLED": "DISABLE ON SLAVE"}[d.Status])
 	if len(d.Comment) > 0 {
-		b.WriteString(" COMMENT " + quoteComment(d.Comment))
+		b.WriteString(" COMMENT " + d.quoteComment(string(d.Comment)))
 	}
 	b.WriteString(" DO ")
 	return b.String()

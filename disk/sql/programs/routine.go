@@ -111,7 +111,7 @@ func (r *Routine) header(definer, name string) (before, after string) {
 		b = append(b, "    SQL SECURITY INVOKER\n"...)
 	}
 	if r.Comment != "" {
-		b = append(b, "    COMMENT "+quoteString(r.Comment)+"\n"...)
+		b = append(b, "    COMMENT "+r.quoteComment(r.Comment)+"\n"...)
 	}
 	return "CREATE " + definer + r.Kind() + " " + name + "(", string(b)
 }
