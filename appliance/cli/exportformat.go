@@ -126,7 +126,7 @@ func (w *columnWriter) unicodeValue(value []byte, form disk.Form) []byte {
 // as cp932 have several codes for one character.
 func (w *columnWriter) survivesUTF8() bool {
 	switch name := w.charset.Name(); {
-	case !w.exact || !utf8.Valid(w.text):
+	case !w.exact:
 		return false
 	case strings.HasPrefix(name, "utf8"):
 		return true
