@@ -89,6 +89,17 @@ func TestExportOfArchiveLoads(t *testing.T) {
 	}
 }
 
+func TestExportOfBinaryCollationLoads(t *testing.T) {
+	dir := t.TempDir()
+	s := mysqld.StartPanda(t, dir, "--panda-mysql-version=8.4")
+	s.Must("create database d; create table d.t (e enum('a') charset binary)")
+	s.Stop()
+	script := expectOutput(t, 0, "COLLATE binary", "export", dir, "d")
+	s = mysqld.StartPanda(t, dir, "--panda-mysql-version=8.4")
+	s.Must("drop database d")
+	runScript(s, script)
+}
+
 func TestExportAsText(t *testing.T) {
 	dir := mysqld.NewDir(t)
 	s := mysqld.Start(t, dir)

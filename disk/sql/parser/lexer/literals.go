@@ -263,6 +263,9 @@ func (r *Scanner) ParseCharsetOrDefault() string {
 
 // ParseCollation reads a collation's name.
 func (r *Scanner) ParseCollation() string {
+	if r.Accept(Binary) {
+		return "binary"
+	}
 	name := r.ParseIdentifierOrString()
 	if collation.ByName(name) == 0 {
 		r.FailWithCode(errno.UnknownCollation, name)
