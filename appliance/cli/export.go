@@ -30,10 +30,10 @@ SQL output is what mysqldump would write, and can be loaded with the mysql clien
 databases, tables, triggers and views; for whole databases, it also creates procedures,
 functions and events. CSV and JSON (one object per line) contain only rows, in UTF-8. All
 formats write binary data as 0x…. With --output FOLDER, each table goes to its own file in
-FOLDER. Tables are exported in parallel, one per processor, except with --force. The name of
-an incomplete file ends in .part.
+FOLDER. Tables are exported in parallel, one per processor. The name of an incomplete
+file ends in .part.
 
-Exit code: 0 everything was written, 1 something may be missing or wrong, 64 wrong arguments.`
+Exit code: 0 everything was written, 1 something could not be read or written, 64 wrong arguments.`
 
 // exportOptions are the flags of `panda export`.
 type exportOptions struct {
@@ -130,7 +130,12 @@ func (o *exportOptions) run(path string, args []string, stdout, stderr io.Writer
 	if err != nil {
 		return err
 	}
-	e, err := newExporter(o, chosen, &lost)
+	if o.force {
+		if err := dir.Unclean(); err != nil {
+			fmt.Fprintf(stderr, "panda: rows may be missing, old, or not committed: %v\n", err)
+		}
+	}
+	e, err := newExporter(o, chosen)
 	if err != nil {
 		return err
 	}
@@ -147,11 +152,6 @@ func (o *exportOptions) run(path string, args []string, stdout, stderr io.Writer
 		err = e.toStream(stdout)
 	}
 	show.end()
-	if o.force {
-		if unclean := dir.Unclean(); unclean != nil {
-			err = errors.Join(err, fmt.Errorf("rows may be missing, old, or not committed: %w", unclean))
-		}
-	}
 	if n := lost.Load(); n > 0 {
 		err = errors.Join(err, fmt.Errorf("%d damaged places were skipped; rows may be missing", n))
 	}

@@ -21,8 +21,7 @@ type exporter struct {
 	parts  []exportPart // everything to write, in an order in which a server can load it
 	broken error        // definitions that are lost or could not be read
 
-	done    atomic.Int64  // bytes of the tables' files
-	skipped *atomic.Int64 // damaged places that --force has skipped
+	done atomic.Int64 // bytes of the tables' files
 }
 
 // An exportPart is a unit of output that gets its own file.
@@ -36,8 +35,8 @@ type exportTable struct {
 	table *disk.Table
 }
 
-func newExporter(o *exportOptions, chosen *exportChoice, skipped *atomic.Int64) (*exporter, error) {
-	e := &exporter{dir: chosen.dir, o: o, broken: findLosses(chosen), skipped: skipped}
+func newExporter(o *exportOptions, chosen *exportChoice) (*exporter, error) {
+	e := &exporter{dir: chosen.dir, o: o, broken: findLosses(chosen)}
 	var views []exportView
 	filled := map[string]bool{} // the databases that have tables or views
 	for _, name := range chosen.tables {

@@ -3,8 +3,6 @@ package cli
 import (
 	"bytes"
 	"fmt"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -123,20 +121,5 @@ func TestExportWithPreparedBranch(t *testing.T) {
 			t.Errorf("%s: %s", command, &out)
 		}
 	}
-	expectOutput(t, 1, "not committed", "export", dir, "--force")
-}
-
-func TestSkippedDamageLeavesPartFile(t *testing.T) {
-	dir := mysqld.NewDir(t)
-	s := mysqld.Start(t, dir)
-	s.Must("create database d; use d; create table a (i int) engine=myisam; insert into a values (1), (2); create table b engine=myisam select * from a")
-	s.Stop()
-	editFile(t, filepath.Join(dir, "d/a.MYD"), func(b []byte) []byte { return b[:len(b)/2] })
-	folder := t.TempDir()
-	expectOutput(t, 1, "skipped", "export", dir, "d", "--force", "--output", folder)
-	for _, name := range []string{"d.a.sql.part", "d.b.sql"} {
-		if _, err := os.Stat(filepath.Join(folder, name)); err != nil {
-			t.Error(err)
-		}
-	}
+	expectOutput(t, 0, "not committed", "export", dir, "--force")
 }

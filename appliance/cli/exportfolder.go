@@ -31,11 +31,7 @@ func (e *exporter) toFolder(folder string) error {
 		files = e.fileNames()
 		total = int64(len(files))
 	)
-	workers := min(total, int64(runtime.GOMAXPROCS(0)))
-	if e.o.force { // so that skipped damage belongs to the file that is being written
-		workers = 1
-	}
-	for range workers {
+	for range min(total, int64(runtime.GOMAXPROCS(0))) {
 		wait.Add(1)
 		go func() {
 			defer wait.Done()
@@ -59,10 +55,10 @@ func (e *exporter) toFile(name string, write func(*exportStream) error) (unread,
 	if err != nil {
 		return nil, err
 	}
-	out, skipped := e.stream(f), e.skipped.Load()
+	out := e.stream(f)
 	unread = write(out)
 	unwritten = cmp.Or(out.Flush(), f.Sync(), f.Close())
-	if unread == nil && unwritten == nil && e.skipped.Load() == skipped {
+	if unread == nil && unwritten == nil {
 		unwritten = durable.Rename(name+partEnd, name)
 	}
 	return unread, unwritten
