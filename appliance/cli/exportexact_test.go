@@ -39,6 +39,7 @@ func TestExportKeepsValues(t *testing.T) {
 	s.Must("create table y (y year(2)); insert into y values (1950), (2000), (2100), (3000)")
 	s.Must("create table e (a enum('e','x','é') charset utf8, b set('a','A'), c enum('a',0x81) charset cp1250, d set('a',0xff) charset binary)")
 	s.Must("insert into e values (3, 2, 2, 3), (0, 0, 0, 0)")
+	s.Must("create table p (a char(1) charset sjis default 0x5c, b enum(0x81) charset cp1250 default 0x81, y year(2) default 1950) partition by list columns (a) (partition p values in (_sjis 0x5c))")
 	s.Must("create table n (n int); insert into n values (0)")
 	for n := 1; n < 256; n *= 2 {
 		s.Must("insert into n select n + %d from n", n)
@@ -46,7 +47,8 @@ func TestExportKeepsValues(t *testing.T) {
 	queries := []string{
 		"select f + 0e0, d = 1e200, default(f) + 0e0 from f",
 		"create temporary table z select * from y; alter table z modify y year(4); select * from z",
-		"select a + 0, b + 0, c + 0, d + 0 from e",
+		"select a + 0, b + 0, c + 0, d + 0, hex(c), hex(d) from e",
+		"insert into p values (); create temporary table q select * from p; delete from p; alter table q modify y year(4); select hex(a), hex(b), y from q",
 	}
 	for _, row := range s.Query("show character set") {
 		s.Must("create table c_%s (c varchar(1) charset %[1]s) engine=myisam select char(n) c from n", row[0])

@@ -125,20 +125,17 @@ func (w *columnWriter) unicodeValue(value []byte, form disk.Form) []byte {
 // survivesUTF8 reports whether a server would convert the text of the last value back to the same bytes. Character sets such
 // as cp932 have several codes for one character.
 func (w *columnWriter) survivesUTF8() bool {
-	switch name := w.charset.Name(); {
+	switch {
 	case !w.exact:
 		return false
-	case strings.HasPrefix(name, "utf8"):
+	case strings.HasPrefix(w.charset.Name(), "utf8"):
 		return true
-	case bytes.ContainsAny(w.text, unlikeASCII[name]):
+	case w.charset.MayChangeASCII(w.text):
 		return false
 	}
 	w.back, _ = values.ConvertCharset(w.back[:0], w.text, utf8mb4, w.column.Collation)
 	return bytes.Equal(w.back, w.raw)
 }
-
-// unlikeASCII has the ASCII characters that MySQL converts to other bytes.
-var unlikeASCII = map[string]string{"armscii8": "'(),-.", "sjis": `\`, "swe7": "@[\\]^`{|}~\x7f"}
 
 var utf8mb4 = collation.DefaultOf("utf8mb4")
 

@@ -1,6 +1,7 @@
 package collation
 
 import (
+	"bytes"
 	"strings"
 	"sync"
 	"unicode/utf8"
@@ -189,4 +190,32 @@ func (c *Charset) Encode(r rune) ([]byte, bool) {
 	}
 	back, m := c.codec.DecodeRune(b[:n])
 	return b[:n:n], back == r && m == n
+}
+
+// unlikeASCII has the ASCII characters that MySQL converts to other bytes, or that have a second code.
+var unlikeASCII = map[string]string{"armscii8": "'(),-.", "sjis": `\`, "swe7": "@[\\]^`{|}~\x7f"}
+
+// MayChangeASCII reports whether MySQL and panda may encode an ASCII character of a UTF-8 text differently.
+func (c *Charset) MayChangeASCII(text []byte) bool {
+	return bytes.ContainsAny(text, unlikeASCII[c.name])
+}
+
+// SurvivesUTF8 reports whether every server restores the bytes of `text` from its form in three-byte utf8.
+func (c *Charset) SurvivesUTF8(text []byte) bool {
+	if c.name == "utf8" {
+		return true
+	}
+	converted, exact := c.AppendExact(nil, text)
+	if !exact || !utf8.Valid(converted) || c.MayChangeASCII(converted) {
+		return false
+	}
+	var back []byte
+	for _, r := range string(converted) {
+		if r > 0xffff {
+			return false
+		}
+		code, _ := c.Encode(r)
+		back = append(back, code...)
+	}
+	return c.plain || bytes.Equal(back, text)
 }

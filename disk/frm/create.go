@@ -27,7 +27,9 @@ func AppendCreate(dst []byte, t *disk.Table, more *disk.Details) []byte {
 // A Format says how definitions are printed.
 type Format struct {
 	personality.Personality
-	Exact bool // the default of a FLOAT is not rounded to six digits
+	// Exact prints defaults, members and partition values so that a server reads back the stored values, even where SHOW
+	// CREATE TABLE rounds or replaces them.
+	Exact bool
 }
 
 // AppendCreate is like the function AppendCreate, in this format.
@@ -102,9 +104,12 @@ func timestampColumn(t *disk.Table) int {
 
 func (f Format) appendColumn(dst []byte, t *disk.Table, i int, timestamp bool) []byte {
 	c := &t.Columns[i]
-	if dst = append(Identifier(dst, c.Name), ' '); f.ShowsDictionaryDefinitions() {
+	switch dst = append(Identifier(dst, c.Name), ' '); {
+	case c.Type == disk.TypeEnum || c.Type == disk.TypeSet:
+		dst = f.appendMembers(dst, c)
+	case f.ShowsDictionaryDefinitions():
 		dst = AppendPlainType(dst, c)
-	} else {
+	default:
 		dst = AppendType(dst, c)
 	}
 	if c.IsText() || c.Type == disk.TypeEnum || c.Type == disk.TypeSet {
@@ -198,6 +203,16 @@ func (f Format) appendDefault(dst []byte, t *disk.Table, c *disk.Column, timesta
 			text = strconv.AppendFloat(nil, float64(stored), 'g', -1, 64)
 		}
 	}
+	if f.Exact && c.Type == disk.TypeYear && c.Length == 2 {
+		if stored := disk.FormRow.Uint(value); stored == 0 {
+			text = []byte("0000")
+		} else if year := 1900 + stored; year < 1970 || year > 2069 { // two digits stand for the years in between
+			text = strconv.AppendUint(nil, year, 10)
+		}
+	}
+	if (c.Type.IsString() || len(c.Values) > 0) && f.needsHex(collation.CharsetOf(c.Collation), text) {
+		return fmt.Appendf(dst, " DEFAULT 0x%X", text)
+	}
 	if c.IsText() {
 		text = collation.CharsetOf(c.Collation).AppendUTF8(nil, text)
 	}
@@ -229,7 +244,7 @@ func AppendType(dst []byte, c *disk.Column) []byte {
 	case c.Type.IsString():
 		return appendStringType(dst, c)
 	case c.Type == disk.TypeEnum || c.Type == disk.TypeSet:
-		return appendValues(append(dst, typeNames[c.Type]...), c)
+		return Format{}.appendMembers(dst, c)
 	}
 	dst = append(dst, typeNames[c.Type]...)
 	switch c.Type {
@@ -312,11 +327,22 @@ func longName(c *disk.Column) string {
 	return size + "blob"
 }
 
-func appendValues(dst []byte, c *disk.Column) []byte {
+// needsHex reports whether a string must be printed in hexadecimal to stay exact.
+func (f Format) needsHex(charset *collation.Charset, text []byte) bool {
+	return f.Exact && len(text) > 0 && !charset.SurvivesUTF8(text)
+}
+
+// appendMembers appends the type of an ENUM or SET.
+func (f Format) appendMembers(dst []byte, c *disk.Column) []byte {
+	dst = append(dst, typeNames[c.Type]...)
 	charset := collation.CharsetOf(c.Collation)
 	separator := byte('(')
 	for _, value := range c.Values {
-		dst = appendText(append(dst, separator), charset.AppendUTF8(nil, value))
+		if dst = append(dst, separator); f.needsHex(charset, value) {
+			dst = fmt.Appendf(dst, "0x%X", value)
+		} else {
+			dst = appendText(dst, charset.AppendUTF8(nil, value))
+		}
 		separator = ','
 	}
 	return append(dst, ')')
@@ -489,10 +515,11 @@ func (f Format) AppendPartitionText(dst []byte, t *disk.Table) []byte {
 		text = columnValue.ReplaceAllFunc(text, func(found []byte) []byte {
 			parts := columnValue.FindSubmatch(found)
 			value, err := hex.DecodeString(string(parts[2]))
-			if err != nil {
+			charset := collation.CharsetOf(collation.DefaultOf(string(parts[1])))
+			if err != nil || f.needsHex(charset, value) {
 				return found
 			}
-			value = collation.CharsetOf(collation.DefaultOf(string(parts[1]))).AppendUTF8(nil, value)
+			value = charset.AppendUTF8(nil, value)
 			if f.ShowsDictionaryDefinitions() && (string(parts[1]) == "binary" || bytes.ContainsFunc(value, func(r rune) bool { return r > math.MaxUint16 })) {
 				return found
 			}

@@ -116,7 +116,8 @@ func (d *departure) appendTable(all []movedDefinition, source *planner.Source) (
 	if step.File, err = frm.Append(nil, t); err != nil {
 		return nil, err
 	}
-	all = append(all, movedDefinition{Step: step, Text: frm.Format{Personality: d.session.session.evalSession.Personality}.AppendCreate(nil, frm.InZone(t, time.UTC), details)})
+	format := frm.Format{Personality: d.session.session.evalSession.Personality, Exact: true}
+	all = append(all, movedDefinition{Step: step, Text: format.AppendCreate(nil, frm.InZone(t, time.UTC), details)})
 	triggers, err := d.session.session.server.tables.Dir.Triggers(fileNameOf(source))
 	for i, trigger := range triggers {
 		step := definitionStep{Action: stepPutTriggers, Schema: d.database, Name: source.Name, File: frm.AppendTriggers(nil, triggers[:i+1])}

@@ -5,11 +5,12 @@ import (
 	"slices"
 	"strings"
 	"time"
-	"unicode/utf8"
 
 	"github.com/pandabeardb/panda/disk/binlog"
+	"github.com/pandabeardb/panda/disk/collation"
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/eval"
+	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
 // A Definition is a statement that is logged as text in every format: DDL, and changes of accounts.
@@ -37,10 +38,16 @@ func (d *Definition) SetGenerated(text []byte) { d.Text, d.UsesZone, d.generated
 func adaptToGenerated(q *binlog.Query) {
 	charset := eval.CollationInfo(q.ClientCharset).Charset
 	isUTF8 := strings.HasPrefix(charset, "utf8") && charset == eval.CollationInfo(q.ConnectionCollation).Charset
-	if !isUTF8 && bytes.ContainsFunc(q.Text, func(r rune) bool { return r >= utf8.RuneSelf }) {
+	if !isUTF8 && (!values.IsASCII(q.Text) || changesASCII(q.ClientCharset, q.Text) || changesASCII(q.ConnectionCollation, q.Text)) {
 		q.ClientCharset, q.ConnectionCollation = utf8ID, utf8ID
 	}
 	q.SQLMode &^= uint64(eval.ModeNoBackslashEscapes | eval.ModeNoZeroDate | eval.ModeNoZeroInDate | eval.ModeTraditional)
+}
+
+// changesASCII reports whether the literals of an ASCII text may get other values in a session's character set. A binary
+// literal is not converted to a column's ucs2, and a ucs2 literal is not converted to a binary column's bytes.
+func changesASCII(id uint16, text []byte) bool {
+	return id == collation.Binary || eval.CollationInfo(id).CharMin > 1 || collation.CharsetOf(id).MayChangeASCII(text)
 }
 
 // Admits reports whether a definition is to be logged.

@@ -227,3 +227,20 @@ func TestUnchangedRowKeepsItsSnapshot(t *testing.T) {
 		t.Error(have)
 	}
 }
+
+// The CREATE TABLE that the server composes keeps the values that SHOW CREATE TABLE changes.
+func TestGeneratedDefinitionsAreExact(t *testing.T) {
+	for _, settings := range []string{"NAMES utf8", "NAMES latin1", "NAMES binary", "NAMES latin1, character_set_connection = ucs2"} {
+		s := start(t, diotest.New())
+		c := connect(t, s.Server, "test")
+		must(t, c, `SET binlog_format = ROW; CREATE TEMPORARY TABLE model (a ENUM('a', 0x81) CHARSET cp1250 DEFAULT 0x81, b SET('a', 0xff) CHARSET binary DEFAULT 0x612cff,
+			c CHAR(1) CHARSET utf8mb4 DEFAULT 0xF09F90BC, d CHAR(1) CHARSET cp932 DEFAULT 0xED40, e CHAR(1) CHARSET sjis DEFAULT 0x815f,
+			f VARBINARY(2) DEFAULT 'ab', g CHAR(2) CHARSET ucs2 DEFAULT 'ab', y YEAR(2) DEFAULT 1950, z YEAR(2) DEFAULT '0000')`)
+		must(t, c, "SET "+settings+"; CREATE TABLE liked LIKE model; CREATE TABLE selected SELECT * FROM model; SET NAMES utf8, binlog_format = ROW; DROP TABLE model; SET binlog_format = STATEMENT")
+		for _, name := range []string{"liked", "selected"} {
+			must(t, c, strings.ReplaceAll(`INSERT INTO $ VALUES (); ALTER TABLE $ MODIFY y YEAR(4), MODIFY z YEAR(4);
+				CREATE TABLE $_bytes SELECT HEX(a), HEX(b), HEX(c), HEX(d), HEX(e), HEX(f), HEX(g) FROM $`, "$", name))
+		}
+		s.expectReplayable(t)
+	}
+}

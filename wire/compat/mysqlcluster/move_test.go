@@ -195,6 +195,16 @@ func TestMoveCanBeCancelled(t *testing.T) {
 	expect(t, n, "SELECT SUM(id) FROM shop.t", "3")
 }
 
+// The slaves of the target shard create the table from its logged text.
+func TestMoveLogsExactDefinitions(t *testing.T) {
+	n := startWithTarget(t, Options{Nodes: 1, Loopback: true}).Nodes[0]
+	n.Must("CREATE DATABASE shop; CREATE TABLE shop.t (f FLOAT DEFAULT 1234567, e ENUM('a', 0x81) CHARSET cp1250)")
+	n.Order("spread", "shop")
+	if log := n.Query("USE shop; SHOW BINLOG EVENTS"); !strings.Contains(log, "DEFAULT '1.234567e+06'") || !strings.Contains(log, "enum('a',0x81)") {
+		t.Error(log)
+	}
+}
+
 func TestMoveLeavesSlavesTheirCopy(t *testing.T) {
 	c := startWithTarget(t, Options{})
 	n := c.Nodes[1]
