@@ -1,9 +1,12 @@
 package mysqlimport
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"strings"
+
+	"github.com/pandabeardb/panda/disk/collation"
 )
 
 // SHOW CREATE TABLE rounds a FLOAT default to six digits, and omits the century of a YEAR(2). It converts strings to
@@ -42,7 +45,7 @@ func (im *importer) readDefaults(sc *schema, t *table) error {
 				stored = widenYear(stored)
 			}
 			exact = `CONCAT("'", ` + fullYear(exact) + `, "'")`
-		case (c.collation != "" || strings.Contains(c.sqlType, "binary(")) && c.encoding() == asBytes && (strings.Contains(literal, "?") || !isASCII(literal)):
+		case (c.collation != "" || strings.Contains(c.sqlType, "binary(")) && c.encoding() == asBytes && c.mayPrintInexactly(strings.Trim(literal, "'")):
 			exact = "CONCAT('0x', HEX(" + exact + "))"
 		default:
 			continue
@@ -58,6 +61,12 @@ func (im *importer) readDefaults(sc *schema, t *table) error {
 		}
 	}
 	return nil
+}
+
+// mayPrintInexactly reports whether a printed text of the column may stand for other bytes on the target.
+func (c column) mayPrintInexactly(text string) bool {
+	return strings.Contains(text, "?") || !isASCII(text) ||
+		collation.CharsetOf(cmp.Or(collation.DefaultOf(c.charset()), collation.Binary)).MayChangeASCII([]byte(text))
 }
 
 func isASCII(text string) bool {

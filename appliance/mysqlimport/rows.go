@@ -75,7 +75,7 @@ func (t *table) selectRows() (query []byte, encodings []encoding) {
 			list[i] = fullYear(list[i])
 		case asOrdinal:
 			list[i] = "CAST(" + list[i] + " AS UNSIGNED)"
-			if strings.Contains(c.sqlType, "?") || !isASCII(c.sqlType) { // equal definitions do not prove that the members are equal
+			if c.mayPrintInexactly(c.sqlType) { // equal definitions do not prove that the members are equal
 				labels = append(labels, quoteName(c.name))
 			}
 		}

@@ -252,10 +252,27 @@ func (s *server) readProgram(sc *schema, n objectName) error {
 			return err
 		}
 	}
+	if err := s.unescapeComment(p); err != nil {
+		return err
+	}
 	if s.isPanda { // it sends the header in the character set of the body
 		return nil
 	}
 	return s.convertHeader(p)
+}
+
+var commentEscaper = strings.NewReplacer(`\`, `\\`, "\n", `\n`, "\r", `\r`, "\x00", `\0`)
+
+// unescapeComment removes the backslashes that SHOW CREATE adds to a routine's or event's comment, if the program's
+// sql_mode would keep them.
+func (c *conn) unescapeComment(p *program) error {
+	if p.kind == "VIEW" || p.kind == "TRIGGER" || !strings.Contains(p.sqlMode, "NO_BACKSLASH_ESCAPES") {
+		return nil
+	}
+	comment, err := c.value("comment" + c.storedRow(p))
+	clause := " COMMENT '" + strings.ReplaceAll(comment, "'", "''") + "'"
+	p.create = strings.Replace(p.create, commentEscaper.Replace(clause), clause, 1)
+	return err
 }
 
 // storedRows returns the FROM and WHERE clauses that select a database's events, or else its routines. MySQL 8 shows an
