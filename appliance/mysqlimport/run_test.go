@@ -181,10 +181,11 @@ func TestImport(t *testing.T) {
 	p.source.Must("INSERT INTO shop.presets VALUES ()")
 	p.target.Must("INSERT INTO shop.presets VALUES ()")
 	p.same("SELECT f * 1e0, HEX(m), HEX(j), HEX(b) FROM shop.presets", "CHECKSUM TABLE shop.presets, shop.years")
+	p.wantOnTarget("SELECT HEX(shop.grade(1))", "[[C383C2A9]]") // é in UTF-8, sent as latin1; MySQL garbles this return type
 	p.same("CHECKSUM TABLE shop.numbers", "SELECT HEX(l), HEX(m), HEX(w), HEX(j), MD5(bl), e + 0, s + 0 FROM shop.strings",
 		"SHOW CREATE DATABASE shop", "SHOW CREATE VIEW shop.z_inner", "SELECT * FROM shop.a_outer",
 		"SHOW CREATE TRIGGER shop.doubles", "SHOW CREATE FUNCTION shop.twice", "SHOW CREATE EVENT shop.nightly", "SHOW CREATE EVENT shop.off",
-		"SELECT name, param_list, returns, comment, body, definer, sql_mode, character_set_client, collation_connection, db_collation FROM mysql.proc ORDER BY name",
+		"SELECT name, param_list, IF(name = 'grade', '', returns), comment, body, definer, sql_mode, character_set_client, collation_connection, db_collation FROM mysql.proc ORDER BY name",
 		"SELECT name, definer, status, starts, time_zone, sql_mode FROM mysql.event ORDER BY name", "SHOW GRANTS FOR clerk@localhost")
 
 	t.Log("Verify names each difference")
