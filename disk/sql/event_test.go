@@ -7,6 +7,7 @@ import (
 
 	"github.com/pandabeardb/panda/disk/sql"
 	"github.com/pandabeardb/panda/disk/sql/sqltest"
+	"github.com/pandabeardb/panda/disk/sql/tablecache"
 )
 
 // expectAnswers runs pairs of a statement and its expected answer.
@@ -38,26 +39,8 @@ func TestNewScheduleHasNoEndInMySQL84(t *testing.T) {
 }
 
 func TestEventsMissNoExecution(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		server, err := sql.Open(directory84{sqltest.New()})
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer server.Close()
-		root, err := connected(server, "root", server.NextID())
-		if err != nil {
-			t.Fatal(err)
-		}
-		server.RunEvents(func(text string) { t.Error(text) })
-		run := func(statements ...string) {
-			t.Helper()
-			for _, statement := range statements {
-				expectAnswers(t, root, statement, "ok")
-			}
-			<-time.After(time.Minute) // virtual time
-		}
-		run("CREATE DATABASE d", "CREATE TABLE d.t (n INT)", "SET GLOBAL event_scheduler = ON",
-			"CREATE EVENT d.slow ON SCHEDULE EVERY 1 + SLEEP(2) DAY DO INSERT INTO d.t VALUES (1)")
+	withScheduler(t, directory84{sqltest.New()}, func(t *testing.T, root *sql.Session, run func(...string)) {
+		run("CREATE EVENT d.slow ON SCHEDULE EVERY 1 + SLEEP(2) DAY DO INSERT INTO d.t VALUES (1)")
 		expectAnswers(t, root, "SELECT n FROM d.t", "ok 1")
 
 		// A one-time event waits for the end of super_read_only, and a recurring one skips that time.
@@ -76,9 +59,9 @@ func TestEventsMissNoExecution(t *testing.T) {
 
 // withScheduler runs a test in virtual time, on a server that has accounts, the table d.t and a running event scheduler.
 // The function `run` executes statements as root, and then lets a minute pass.
-func withScheduler(t *testing.T, test func(t *testing.T, root *sql.Session, run func(statements ...string))) {
+func withScheduler(t *testing.T, dir tablecache.Directory, test func(t *testing.T, root *sql.Session, run func(statements ...string))) {
 	synctest.Test(t, func(t *testing.T) {
-		server, err := sql.Open(sqltest.New())
+		server, err := sql.Open(dir)
 		if err == nil {
 			err = server.OpenAccounts(true)
 		}
@@ -104,7 +87,7 @@ func withScheduler(t *testing.T, test func(t *testing.T, root *sql.Session, run 
 }
 
 func TestEventIsNoConnectionOfItsDefiner(t *testing.T) {
-	withScheduler(t, func(t *testing.T, root *sql.Session, run func(...string)) {
+	withScheduler(t, sqltest.New(), func(t *testing.T, root *sql.Session, run func(...string)) {
 		run("GRANT ALL ON d.* TO hourly@localhost WITH MAX_CONNECTIONS_PER_HOUR 1", "GRANT ALL ON d.* TO single@localhost WITH MAX_USER_CONNECTIONS 1",
 			"CREATE DEFINER = hourly@localhost EVENT d.a ON SCHEDULE EVERY 1 SECOND ENDS NOW() + INTERVAL 2 SECOND DO INSERT INTO d.t VALUES (1)",
 			"CREATE DEFINER = single@localhost EVENT d.b ON SCHEDULE EVERY 1 SECOND ENDS NOW() + INTERVAL 2 SECOND DO BEGIN DO SLEEP(5); INSERT INTO d.t VALUES (2); END")
@@ -113,7 +96,7 @@ func TestEventIsNoConnectionOfItsDefiner(t *testing.T) {
 }
 
 func TestNewIntervalDoesNotRepeatAnExecution(t *testing.T) {
-	withScheduler(t, func(t *testing.T, root *sql.Session, run func(...string)) {
+	withScheduler(t, sqltest.New(), func(t *testing.T, root *sql.Session, run func(...string)) {
 		run(`CREATE EVENT d.e ON SCHEDULE EVERY 1 DAY DO BEGIN
 			INSERT INTO d.t VALUES (1);
 			IF (SELECT COUNT(*) FROM d.t) < 9 THEN ALTER EVENT d.e ON SCHEDULE EVERY 45 SECOND; END IF;
@@ -125,7 +108,7 @@ func TestNewIntervalDoesNotRepeatAnExecution(t *testing.T) {
 }
 
 func TestStoppedSchedulerStartsNoEventThatWaitedForALock(t *testing.T) {
-	withScheduler(t, func(t *testing.T, root *sql.Session, run func(...string)) {
+	withScheduler(t, sqltest.New(), func(t *testing.T, root *sql.Session, run func(...string)) {
 		run("CREATE EVENT d.e ON SCHEDULE AT NOW() + INTERVAL 1 SECOND DO INSERT INTO d.t VALUES (1)", "FLUSH TABLES WITH READ LOCK")
 		run("SET GLOBAL event_scheduler = OFF", "UNLOCK TABLES")
 		expectAnswers(t, root, "SELECT COUNT(*) FROM d.t", "ok 0")
