@@ -15,6 +15,7 @@ import (
 	"github.com/pandabeardb/panda/cluster/link"
 	"github.com/pandabeardb/panda/cluster/route"
 	"github.com/pandabeardb/panda/cluster/topology"
+	"github.com/pandabeardb/panda/internal/testenv"
 	"github.com/pandabeardb/panda/slab"
 	"github.com/pandabeardb/panda/slab/effects"
 	"github.com/pandabeardb/panda/slab/effects/record"
@@ -337,6 +338,18 @@ func TestLeaveWhileASlotAwaitsItsRelease(t *testing.T) {
 		}
 		<-time.After(2 * livingMax) // virtual time
 	})
+}
+
+// The voters may remove a node before it has seen the state in which it has lost its last replica.
+func TestLeavingNodeIsNotReleasedWhileItHasAReplica(t *testing.T) {
+	all := newNodes(t)
+	leaving := all.list[3]
+	testenv.Await(t, "the node to adopt its state", leaving.Resigned)
+	if leaving.Released() {
+		t.Error("the node may be removed, and would keep the replica's keys")
+	}
+	all.give(1, 2)
+	testenv.Await(t, "the node to be released", leaving.Released)
 }
 
 // give publishes a state in which the slot has another owner, while all nodes are alive.

@@ -101,8 +101,15 @@ func (snd *sender) endHandovers() {
 func (r *Replicator) Resigned() bool { return r.hasHandedOver(2) }
 
 // Released is like Resigned, but is for a leaving node, which must also have handed over the slots that have no other
-// replica.
-func (r *Replicator) Released() bool { return r.hasHandedOver(1) }
+// replica. It must have seen the state in which it has no replica left, or it would keep those keys after its removal.
+func (r *Replicator) Released() bool {
+	if s := r.ownership.latestState(); s != nil && s.Table != nil {
+		if _, replicas := s.Table.Count(r.env.Self()); replicas > 0 {
+			return false
+		}
+	}
+	return r.hasHandedOver(1)
+}
 
 // hasHandedOver reports whether this node has delivered all its changes and owns no slot that has at least the given
 // number of replicas.

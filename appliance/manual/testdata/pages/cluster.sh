@@ -52,7 +52,7 @@ done
 
 block 'panda cluster leave --wait'
 on d run
-on d prints '' redis-cli get greeting
+on d await prints '' redis-cli get greeting # the node forwards requests until its gossip has ended
 prints hello redis-cli get greeting
 
 # A second cluster, on the host that has left.
