@@ -340,16 +340,51 @@ func TestLeaveWhileASlotAwaitsItsRelease(t *testing.T) {
 	})
 }
 
-// The voters may remove a node before it has seen the state in which it has lost its last replica.
-func TestLeavingNodeIsNotReleasedWhileItHasAReplica(t *testing.T) {
+// A node learns of its removal without a new table, so it must already know which keys to drop.
+func TestLeavingNodeIsReleasedOnceItsSlotsAreStale(t *testing.T) {
 	all := newNodes(t)
 	leaving := all.list[3]
 	testenv.Await(t, "the node to adopt its state", leaving.Resigned)
 	if leaving.Released() {
-		t.Error("the node may be removed, and would keep the replica's keys")
+		t.Error("the node is released while it has a replica")
 	}
 	all.give(1, 2)
 	testenv.Await(t, "the node to be released", leaving.Released)
+
+	unregistered := all.state.Clone()
+	unregistered.Epoch++
+	unregistered.Member(3).Generation--
+	all.publish(unregistered)
+	testenv.Await(t, "the node to adopt that state", leaving.Resigned)
+	if leaving.Released() {
+		t.Error("the node is released before the voters have registered its process")
+	}
+}
+
+func TestRemovedNodeDropsAnUnfinishedCopy(t *testing.T) {
+	all := newNodes(t)
+	leaving, copying := all.list[3], &round{number: 1}
+	leaving.env.RefuseWrites = func(bool) {}
+	copying.slots.add(route.Slot([]byte("b"))) // no table has this slot
+	leaving.applyMu.Lock()
+	leaving.beginCopy(copying)
+	leaving.applyMu.Unlock()
+	leaving.change(t, "b", "copied")
+	serves := func() bool {
+		h := leaving.store.Handle(0)
+		k := h.Key(0, []byte("b"))
+		l := h.Lock(&k)
+		defer l.Unlock()
+		_, found := l.Find(nowMS)
+		return found == slab.Hit
+	}
+	if !serves() {
+		t.Fatal("the key is missing during the copy")
+	}
+	leaving.Removed()
+	if all.publish(&topology.State{}); serves() {
+		t.Error("the removed node still serves the key")
+	}
 }
 
 // give publishes a state in which the slot has another owner, while all nodes are alive.

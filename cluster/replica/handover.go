@@ -101,10 +101,12 @@ func (snd *sender) endHandovers() {
 func (r *Replicator) Resigned() bool { return r.hasHandedOver(2) }
 
 // Released is like Resigned, but is for a leaving node, which must also have handed over the slots that have no other
-// replica. It must have seen the state in which it has no replica left, or it would keep those keys after its removal.
+// replica. It must have seen a state in which it is registered and has no replica left. Otherwise its slots would not be
+// stale, and it would keep their keys after its removal.
 func (r *Replicator) Released() bool {
 	if s := r.ownership.latestState(); s != nil && s.Table != nil {
-		if _, replicas := s.Table.Count(r.env.Self()); replicas > 0 {
+		m := s.Member(r.env.Self())
+		if _, replicas := s.Table.Count(r.env.Self()); replicas > 0 || m != nil && m.Generation != r.env.Generation {
 			return false
 		}
 	}

@@ -104,6 +104,19 @@ func (r *Replicator) emptySlots(slots []uint16) {
 	r.logFlush(&set, (*[route.Slots]uint64)(now))
 }
 
+// markUnfinishedSyncsStale marks the slots that this node was still receiving when it was removed. mu is held.
+func (r *Replicator) markUnfinishedSyncsStale() {
+	s := r.ownership.latest
+	if s == nil || s.Table == nil {
+		return
+	}
+	for slot := range uint16(route.Slots) {
+		if r.round[slot].Load() != 0 && !s.Table.Has(slot, r.env.Self()) {
+			r.stale.add(slot)
+		}
+	}
+}
+
 // emptyStale empties the stale slots after this node has left the cluster.
 func (r *Replicator) emptyStale() {
 	var slots []uint16

@@ -79,6 +79,7 @@ func (r *Replicator) countCopies(s *topology.State) {
 func (r *Replicator) Removed() {
 	r.ownership.mu.Lock()
 	defer r.ownership.mu.Unlock()
+	r.markUnfinishedSyncsStale()
 	if r.removed, r.exiting = true, true; !r.lacksCopies.Swap(true) {
 		r.env.RefuseWrites(true)
 	}
