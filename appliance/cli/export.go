@@ -31,7 +31,7 @@ databases, tables, triggers and views; for whole databases, it also creates proc
 functions and events. CSV and JSON (one object per line) contain only rows, in UTF-8. All
 formats write binary data as 0x…. With --output FOLDER, each table goes to its own file in
 FOLDER. Tables are exported in parallel, one per processor. The name of an incomplete
-file ends in .part.
+file ends in .part, unless --force has only skipped damage in it.
 
 Exit code: 0 everything was written, 1 something could not be read or written, 64 wrong arguments.`
 

@@ -3,6 +3,8 @@ package cli
 import (
 	"bytes"
 	"fmt"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -124,4 +126,17 @@ func TestExportWithPreparedBranch(t *testing.T) {
 		}
 	}
 	expectOutput(t, 0, "not committed", "export", dir, "--force")
+}
+
+func TestSalvagedFileGetsItsFinalName(t *testing.T) {
+	dir := mysqld.NewDir(t)
+	s := mysqld.Start(t, dir)
+	s.Must("create database d; create table d.a (i int) engine=myisam; insert into d.a values (1), (2)")
+	s.Stop()
+	editFile(t, filepath.Join(dir, "d/a.MYD"), func(b []byte) []byte { return b[:len(b)/2] })
+	folder := t.TempDir()
+	expectOutput(t, 1, "skipped", "export", dir, "d", "--force", "--output", folder)
+	if _, err := os.Stat(filepath.Join(folder, "d.a.sql")); err != nil {
+		t.Error(err)
+	}
 }
