@@ -184,7 +184,7 @@ func (n *Node) Log() string {
 	return string(text)
 }
 
-var foundDifference = regexp.MustCompile(`\b[1-9]\d* (are different|difference)`)
+var foundDifference = regexp.MustCompile(`\b[1-9]\d* (are different|difference)|damaged tables on|found to differ`)
 
 // TryOrder runs `panda cluster` with the given arguments on the node's host, and returns the command's standard output.
 // It repeats a `slots --check` that a restarted node has refused, unless that check has already repaired something.
@@ -192,7 +192,7 @@ func (n *Node) TryOrder(args ...string) (out string, err error) {
 	n.t.Helper()
 	testenv.Await(n.t, "the voters to register a restarted node", func() bool {
 		out, err = n.runOrder(args)
-		return err == nil || !strings.Contains(err.Error(), "not yet decided which copies are current") || foundDifference.MatchString(out)
+		return err == nil || !strings.Contains(err.Error(), "not yet decided which copies are current") || foundDifference.MatchString(err.Error())
 	})
 	return out, err
 }
