@@ -361,29 +361,33 @@ func TestLeavingNodeIsReleasedOnceItsSlotsAreStale(t *testing.T) {
 	}
 }
 
-func TestRemovedNodeDropsAnUnfinishedCopy(t *testing.T) {
-	all := newNodes(t)
-	leaving, copying := all.list[3], &round{number: 1}
-	leaving.env.RefuseWrites = func(bool) {}
-	copying.slots.add(route.Slot([]byte("b"))) // no table has this slot
-	leaving.applyMu.Lock()
-	leaving.beginCopy(copying)
-	leaving.applyMu.Unlock()
-	leaving.change(t, "b", "copied")
-	serves := func() bool {
-		h := leaving.store.Handle(0)
-		k := h.Key(0, []byte("b"))
-		l := h.Lock(&k)
-		defer l.Unlock()
-		_, found := l.Find(nowMS)
-		return found == slab.Hit
-	}
-	if !serves() {
-		t.Fatal("the key is missing during the copy")
-	}
-	leaving.Removed()
-	if all.publish(&topology.State{}); serves() {
-		t.Error("the removed node still serves the key")
+// After `leave --force`, an unfinished copy may be all that is left of a slot.
+func TestOnlyARemovedNodeDropsAnUnfinishedCopy(t *testing.T) {
+	for _, isRemoved := range []bool{true, false} {
+		all := newNodes(t)
+		n, copying := all.list[3], &round{number: 1}
+		n.env.RefuseWrites = func(bool) {}
+		const synced, unfinished = "a", "b" // the table has only the slot of the first key
+		copying.slots.add(route.Slot([]byte(synced)))
+		copying.slots.add(route.Slot([]byte(unfinished)))
+		n.applyMu.Lock()
+		n.beginRound(copying)
+		n.applyMu.Unlock()
+		n.change(t, synced, "value")
+		n.change(t, unfinished, "value")
+		if isRemoved {
+			n.Removed()
+		}
+		all.publish(&topology.State{})
+		for key, want := range map[string]bool{synced: true, unfinished: !isRemoved} {
+			h := n.store.Handle(0)
+			k := h.Key(0, []byte(key))
+			l := h.Lock(&k)
+			if _, found := l.Find(nowMS); (found == slab.Hit) != want {
+				t.Errorf("removed %v: the key %q is kept: %v", isRemoved, key, !want)
+			}
+			l.Unlock()
+		}
 	}
 }
 

@@ -104,7 +104,8 @@ func (r *Replicator) emptySlots(slots []uint16) {
 	r.logFlush(&set, (*[route.Slots]uint64)(now))
 }
 
-// markUnfinishedSyncsStale marks the slots that this node was still receiving when it was removed. mu is held.
+// markUnfinishedSyncsStale marks the slots that a removed node has begun to receive, but that its last table does not give
+// it. mu is held.
 func (r *Replicator) markUnfinishedSyncsStale() {
 	s := r.ownership.latest
 	if s == nil || s.Table == nil {
