@@ -40,6 +40,9 @@ type ForeignKey struct {
 	Unchanged bool `json:"-"`
 }
 
+// Cascades reports whether a referential action changes child rows.
+func Cascades(action string) bool { return action == "CASCADE" || action == "SET NULL" }
+
 // A Describer is an OpenTable that has Details.
 type Describer interface {
 	Details() (*Details, error)

@@ -325,10 +325,10 @@ func (t *Transaction) cascadeToChildren(all *foreignKeyMap, ts *tableState, old,
 		if now != nil {
 			action = by.key.OnUpdate
 		}
-		if now == nil && by.table == ts.table.Path && !modifiesChildren(action) && slices.EqualFunc(unpaddedColumns(ts.table, old, ColumnPositions(ts.table, by.key.Columns)), values, equalValues) {
+		if now == nil && by.table == ts.table.Path && !disk.Cascades(action) && slices.EqualFunc(unpaddedColumns(ts.table, old, ColumnPositions(ts.table, by.key.Columns)), values, equalValues) {
 			return &disk.ForeignKeyError{Schema: ts.table.Schema, Table: ts.table.Name, Key: by.key, Parent: true} // the row is its own child
 		}
-		child, err := t.openRelated(all, by.table, modifiesChildren(action))
+		child, err := t.openRelated(all, by.table, disk.Cascades(action))
 		if child != nil {
 			err = t.applyAction(child, &by.key, action, parentChange{ts.table, columns, old, now})
 		}
@@ -358,13 +358,10 @@ func (e *Engine) checkNoNewChild(followed *foreignKeyMap, parent string) error {
 // CountCascades implements disk.CascadeCounter.
 func (r *openTable) CountCascades() uint64 { return r.engine.stateOf(r).cascades.Load() }
 
-// modifiesChildren reports whether a referential action changes child rows.
-func modifiesChildren(action string) bool { return action == "CASCADE" || action == "SET NULL" }
-
 func (t *Transaction) applyAction(child *openTable, key *disk.ForeignKey, action string, parent parentChange) error {
 	refused := &disk.ForeignKeyError{Schema: child.table.Schema, Table: child.table.Name, Key: *key, Parent: true}
 	columns, old := ColumnPositions(child.table, key.Columns), unpaddedColumns(parent.table, parent.old, parent.columns)
-	if !modifiesChildren(action) {
+	if !disk.Cascades(action) {
 		found, err := t.existsMatching(child, columns, old, disk.LockShared)
 		if err == nil && found {
 			err = refused

@@ -79,7 +79,13 @@ func (p *alterPlan) checkAlgorithm() error {
 // chooseCopy returns the method for a change that needs a copy.
 func (p *alterPlan) chooseCopy() (alterMethod, error) {
 	s, q, c := p.session, p.statement, &copyAlter{alterPlan: p}
-	if p.temporary || s.client.replicator != nil || s.locks.lockedTables != nil || !s.prefersOnlineCopy(q) || p.source.Rows.Bytes() < onlineCopyBytes {
+	if p.temporary || s.client.replicator != nil || s.locks.lockedTables != nil {
+		return c, nil
+	}
+	if !s.locks.favorsDDL && !s.prefersOnlineCopy(q) && p.dropsCascade() && p.onlineObstacle() == "" {
+		return &onlineCopy{copyAlter: c}, nil // the table lock keeps out the writers, but not the cascades
+	}
+	if !s.prefersOnlineCopy(q) || p.source.Rows.Bytes() < onlineCopyBytes {
 		return c, nil
 	}
 	switch obstacle := p.onlineObstacle(); {

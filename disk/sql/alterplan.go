@@ -34,6 +34,7 @@ type alterPlan struct {
 	name         string // the table name in p.definition
 	copyName     string // name of the intermediate table, if one is needed
 
+	outgoing []disk.ForeignKey       // the keys of the old definition
 	incoming []*disk.ForeignKeyError // the keys of other tables that the definition was validated against
 }
 
@@ -75,7 +76,7 @@ func (p *alterPlan) run() (copied uint64, err error) {
 	case *copyAlter:
 		copied = c.reportedRows()
 	case *onlineCopy:
-		if p.session.evalSession.Personality.AltersOnline() {
+		if p.session.evalSession.Personality.AltersOnline() || !mustAdmitWriters(p.statement) {
 			copied = c.reportedRows()
 		}
 	}
@@ -94,6 +95,7 @@ func (p *alterPlan) define() error {
 		if details, err = d.Details(); err != nil {
 			return err
 		}
+		p.outgoing = slices.Clone(details.ForeignKeys)
 	}
 	s.pinAlter(details)
 	if q.Options.Union != nil && s.locks.lockedTables != nil { // other tables would have to be locked

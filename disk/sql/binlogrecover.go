@@ -106,8 +106,10 @@ func (s *Server) describeTable(w io.Writer, schema, name string) (exists bool, e
 		return true, nil
 	}
 	var keys disk.Details
+	var noKeys error
 	if d, ok := source.Rows.(disk.Describer); ok && isInnoDB(source.Table) {
-		if details, err := d.Details(); err == nil {
+		var details *disk.Details
+		if details, noKeys = d.Details(); noKeys == nil {
 			keys.ForeignKeys = s.inLastingOrder(details.ForeignKeys)
 		}
 	}
@@ -116,7 +118,7 @@ func (s *Server) describeTable(w io.Writer, schema, name string) (exists bool, e
 	for _, t := range triggers {
 		io.WriteString(w, t.Create)
 	}
-	return true, accessFailure(err)
+	return true, cmp.Or(accessFailure(noKeys), accessFailure(err))
 }
 
 // inLastingOrder sorts foreign keys as InnoDB's dictionary does. The engine lists them in the order of their creation, but

@@ -111,9 +111,8 @@ func roundsUp(text []byte, digits int) bool {
 // hasInlineCascade reports whether a column's definition has a REFERENCES clause that changes rows. MySQL ignores the
 // clause. MariaDB creates a foreign key in InnoDB, and does not log the rows that the key's cascades change.
 func hasInlineCascade(statement ast.Statement) bool {
-	changesRows := func(action string) bool { return action == "CASCADE" || action == "SET NULL" }
 	cascades := func(c ast.ColumnDefinition) bool {
-		return c.References != nil && (changesRows(c.References.OnDelete) || changesRows(c.References.OnUpdate))
+		return c.References != nil && (disk.Cascades(c.References.OnDelete) || disk.Cascades(c.References.OnUpdate))
 	}
 	switch q := statement.(type) {
 	case *ast.CreateTable:

@@ -130,7 +130,7 @@ func (d *Builder) checkReferentialActions() error {
 
 func (d *Builder) checkReferringColumn(key int, name string) error {
 	t, f, action := &d.Table, &d.Details.ForeignKeys[key], ""
-	if f.OnUpdate == "CASCADE" || f.OnUpdate == "SET NULL" {
+	if disk.Cascades(f.OnUpdate) {
 		action = "ON UPDATE " + f.OnUpdate
 	} else if f.OnDelete == "SET NULL" {
 		action = "ON DELETE SET NULL"

@@ -193,7 +193,7 @@ func (d *Delete) tableOrder() (order []int, err error) {
 			w := d.Writers[child]
 			triggered := w.HasTriggers && w.EvalSession.Personality.DeletesTriggeredChildrenFirst() && w.HasDeleteTrigger(w.Source)
 			return w.Source != p && slices.ContainsFunc(keys[child], func(k disk.ForeignKey) bool {
-				return k.Schema == p.Schema && k.Table == p.Name && (triggered || k.OnDelete != "CASCADE" && k.OnDelete != "SET NULL")
+				return k.Schema == p.Schema && k.Table == p.Name && (triggered || !disk.Cascades(k.OnDelete))
 			})
 		})
 	}
