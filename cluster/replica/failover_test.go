@@ -377,6 +377,11 @@ func TestOnlyARemovedNodeDropsAnUnfinishedCopy(t *testing.T) {
 		n.change(t, unfinished, "value")
 		if isRemoved {
 			n.Removed()
+			n.applyMu.Lock()
+			if copying.number++; n.beginRound(copying) {
+				t.Error("the removed node has begun another sync")
+			}
+			n.applyMu.Unlock()
 		}
 		all.publish(&topology.State{})
 		for key, want := range map[string]bool{synced: true, unfinished: !isRemoved} {

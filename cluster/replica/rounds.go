@@ -81,9 +81,14 @@ func parseRound(b []byte) *round {
 	return n
 }
 
-// beginRound makes this node reject earlier rounds and earlier owners. It returns false if a later round has begun
-// or this node executes the slots. applyMu is held.
+// beginRound makes this node reject earlier rounds and earlier owners. It returns false if a later round has begun,
+// if this node executes the slots, or if it has been removed. applyMu is held.
 func (r *Replicator) beginRound(n *round) bool {
+	r.ownership.mu.Lock()
+	defer r.ownership.mu.Unlock()
+	if r.exiting {
+		return false
+	}
 	for slot := range uint16(route.Slots) {
 		if n.slots.has(slot) && (r.round[slot].Load() > n.number || r.ownership.executes(slot)) {
 			return false
