@@ -197,6 +197,11 @@ func open(folder dio.FS, path string, o Options) (*Dir, error) {
 	if d.personality, err = parsePersonality(d.readFile(PersonalityFile)); err != nil {
 		return nil, err
 	}
+	if o.Write && !d.singleSchema {
+		if err := d.checkNotLater(); err != nil {
+			return nil, err
+		}
+	}
 	var shared *innodb.Budget
 	if o.Budget != nil {
 		d.pool, shared = o.Budget.pool, o.Budget.engines.(*innodb.Budget)
