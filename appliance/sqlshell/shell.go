@@ -146,7 +146,7 @@ func (s *Shell) order(line string) (done bool, err error) {
 		if rest == "" {
 			return true, errDelimiter
 		}
-		s.parts.delimiter, _, _ = strings.Cut(rest, " ")
+		s.parts.delimiter = readDelimiter(rest)
 		return true, nil
 	case "use":
 		if !strings.Contains(rest, s.parts.delimiter) {

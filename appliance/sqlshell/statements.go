@@ -13,6 +13,7 @@ type statements struct {
 	at        int    // scanned up to here
 	within    byte   // the context at the scan position: 0, a quote, '-' for a line comment, or '*' for a block comment
 	comment   int    // where the last comment begins
+	versioned bool   // the scan position is in a /*! comment, which holds SQL but does not end a statement
 }
 
 // empty reports whether no statement has begun.
@@ -27,7 +28,7 @@ func (s *statements) rest() []byte {
 		s.text = s.text[:s.comment]
 	}
 	rest := bytes.TrimSpace(s.text)
-	s.text, s.at, s.within = nil, 0, 0
+	s.text, s.at, s.within, s.versioned = nil, 0, 0, false
 	return rest
 }
 
@@ -41,17 +42,23 @@ func (s *statements) next() (statement []byte, upright, ok bool) {
 			continue
 		}
 		switch {
-		case bytes.HasPrefix(rest, []byte(s.delimiter)):
+		case s.versioned && bytes.HasPrefix(rest, []byte("*/")):
+			s.versioned = false
+			s.at += 2
+		case !s.versioned && bytes.HasPrefix(rest, []byte(s.delimiter)):
 			return s.take(len(s.delimiter)), false, true
-		case bytes.HasPrefix(rest, []byte(`\G`)), bytes.HasPrefix(rest, []byte(`\g`)):
+		case !s.versioned && (bytes.HasPrefix(rest, []byte(`\G`)) || bytes.HasPrefix(rest, []byte(`\g`))):
 			return s.take(2), rest[1] == 'G', true
 		case rest[0] == '\'' || rest[0] == '"' || rest[0] == '`':
 			s.within = rest[0]
 			s.at++
 		case rest[0] == '#', bytes.HasPrefix(rest, []byte("--")) && len(rest) > 2 && rest[2] <= ' ':
 			s.within, s.comment = '-', s.at
+		case bytes.HasPrefix(rest, []byte("/*!")):
+			s.versioned = true
+			s.at += 3
 		case bytes.HasPrefix(rest, []byte("/*")):
-			s.within, s.comment = '*', s.at
+			s.within, s.comment, s.versioned = '*', s.at, false
 			s.at += 2
 		default:
 			s.at++
@@ -85,17 +92,32 @@ func (s *statements) skip(rest []byte) {
 	}
 }
 
-// drop discards a comment that precedes a statement, so that it is not sent alone. A comment that begins with /*! is
-// kept and run.
+// drop discards a comment that precedes a statement, so that it is not sent alone.
 func (s *statements) drop() {
-	if !bytes.HasPrefix(s.text[s.comment:], []byte("/*!")) && len(bytes.TrimSpace(s.text[:s.comment])) == 0 {
+	if len(bytes.TrimSpace(s.text[:s.comment])) == 0 {
 		s.text, s.at = s.text[s.at:], 0
 	}
 }
 
 // command splits a possible shell command into its first word, in lower case, and the rest.
 func command(line string) (word, rest string) {
-	line = strings.TrimSpace(line)
-	word, rest, _ = strings.Cut(line, " ")
-	return strings.ToLower(word), strings.TrimSpace(rest)
+	word, rest = cutWord(strings.TrimSpace(line))
+	return strings.ToLower(word), rest
+}
+
+// cutWord splits text at its first spaces or tabs.
+func cutWord(text string) (word, rest string) {
+	if at := strings.IndexAny(text, " \t"); at >= 0 {
+		return text[:at], strings.TrimSpace(text[at:])
+	}
+	return text, ""
+}
+
+// readDelimiter returns the delimiter that the argument of DELIMITER names. It may be quoted.
+func readDelimiter(argument string) string {
+	word, _ := cutWord(argument)
+	if last := len(word) - 1; last > 1 && word[0] == word[last] && strings.ContainsAny(word[:1], "'\"`") {
+		return word[1:last]
+	}
+	return word
 }
