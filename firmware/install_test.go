@@ -150,3 +150,18 @@ func TestMakeInstall(t *testing.T) {
 		run(t, to, nil, "mandoc", append([]string{"-Tlint", "-Werror"}, pages...)...)
 	}
 }
+
+// The folder may have passwords that only its mode protects.
+func TestInstallationKeepsTheModeOfExistingSettings(t *testing.T) {
+	root := t.TempDir()
+	settings := filepath.Join(root, "etc/panda/panda.d")
+	script := strings.NewReplacer("/etc/", root+"/etc/", "/run/", root+"/run/", "-o panda -g panda", "").Replace(run(t, ".", nil, "cat", "deb/postinst"))
+	if err := os.MkdirAll(settings, 0o700); err != nil {
+		t.Fatal(err)
+	}
+	run(t, root, nil, "sh", "-c", "getent() { :; }\n"+script, "postinst", "configure")
+	run(t, settings, nil, "cat", "installation.service.toml")
+	if info, err := os.Stat(settings); err != nil || info.Mode().Perm() != 0o700 {
+		t.Errorf("%v, %v", info, err)
+	}
+}
