@@ -388,6 +388,7 @@ func (p *redisPart) logReady() {
 	}
 	p.log.Info(fmt.Sprintf("Running mode=standalone, port=%d. PID: %d", port, os.Getpid()))
 	p.log.Info("Server initialized")
+	p.warnIfUnwritable()
 	p.log.Info("Ready to accept connections")
 }
 

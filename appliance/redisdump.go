@@ -10,6 +10,8 @@ import (
 	"strconv"
 	"time"
 
+	"golang.org/x/sys/unix"
+
 	"github.com/pandabeardb/panda/appliance/config"
 	"github.com/pandabeardb/panda/disk/dio"
 	"github.com/pandabeardb/panda/disk/rdb"
@@ -334,6 +336,16 @@ func (p *redisPart) saveDump() error {
 	}
 	p.log.Info("Saving the final RDB snapshot before exiting.")
 	return s.Save(false)
+}
+
+// warnIfUnwritable reports at the start what the first save would find only after clients have written.
+func (p *redisPart) warnIfUnwritable() {
+	if p.server == nil || !p.server.SavesAtEnd() {
+		return
+	}
+	if err := unix.Access(p.dumpFolder(), unix.W_OK); err != nil {
+		p.log.Warn("[redis] the keys cannot be saved, because this user cannot write to dir", "dir", p.dumpFolder(), "uid", os.Getuid(), "error", err)
+	}
 }
 
 func (p *redisPart) savesAtShutdown() bool {

@@ -208,3 +208,8 @@ func TestServe(t *testing.T) {
 	equal(t, c.talk(11211, "get m", 2), "VALUE m 0 1 v")
 	equal(t, c.sql("root", "secret", "SELECT COUNT(*) FROM my_shop.big"), "30000")
 }
+
+func TestRedisWarnsOfAVolumeThatItCannotWrite(t *testing.T) {
+	c := unpack(t).run(t, spec{Args: words("redis-server"), Mounts: map[string]string{"/data": folder(t, nil)}}).awaitHealth()
+	contains(t, c.log(), "cannot be saved")
+}
