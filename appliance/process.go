@@ -66,6 +66,14 @@ func chooseLoops(c *config.Config) {
 // prepareRuntime configures the Go runtime, unless environment variables already configure it. `processors` is the
 // value for GOMAXPROCS.
 func prepareRuntime(processors int) {
+	LimitMemory()
+	if os.Getenv("GOMAXPROCS") == "" {
+		runtime.GOMAXPROCS(processors)
+	}
+}
+
+// LimitMemory keeps the Go heap within the memory of the machine or cgroup. Only its first call has an effect.
+func LimitMemory() {
 	var memory int64
 	for i, b := range memoryBounds() {
 		if i == 0 || b.bytes < memory {
@@ -73,9 +81,6 @@ func prepareRuntime(processors int) {
 		}
 	}
 	memlimit.Start(memory)
-	if os.Getenv("GOMAXPROCS") == "" {
-		runtime.GOMAXPROCS(processors)
-	}
 }
 
 // processorsFor returns the value for GOMAXPROCS. It is one more than the number of loops, so that the garbage

@@ -22,7 +22,7 @@ func runInContainer(args []string, stdout, stderr io.Writer) int {
 			return config.ExitOK
 		}
 	} else {
-		entry := container.Entry{ReadServe: readServe, Log: slog.New(slog.NewTextHandler(stderr, nil)), Stdout: stdout}
+		entry := container.Entry{ReadServe: readServe, LimitMemory: appliance.LimitMemory, Log: slog.New(slog.NewTextHandler(stderr, nil)), Stdout: stdout}
 		if args, err = entry.Prepare(args); err == nil {
 			return dispatch(args, stdout, stderr)
 		}

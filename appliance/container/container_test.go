@@ -222,3 +222,46 @@ func TestInitializationHasAccountsAndTheDefaultBinaryLog(t *testing.T) {
 		t.Errorf("the binary log lacks the database: %v", err)
 	}
 }
+
+// A failed initialization under serve leaves this folder in the volume.
+func TestEmptyFolderIsNoInitializedDirectory(t *testing.T) {
+	setVariables(t, "MYSQL_ROOT_PASSWORD=x")
+	dir := t.TempDir()
+	os.Mkdir(filepath.Join(dir, "mysql"), 0o700)
+	if _, err := initializeWith(t, dir, "5.5", nil); err == nil || !strings.Contains(err.Error(), "neither empty nor a data directory") {
+		t.Errorf("the server would start without root's password: %v", err)
+	}
+}
+
+func TestDumpThatIsCutOffIsReported(t *testing.T) {
+	setVariables(t, "MYSQL_ROOT_PASSWORD=x")
+	printed, err := initializeWith(t, t.TempDir(), "5.5", map[string]string{"a.sql": "-- MySQL dump 10.13\nCREATE DATABASE d;\n"})
+	if err != nil || !strings.Contains(printed, "cut off") {
+		t.Errorf("%v: %q", err, printed)
+	}
+}
+
+func TestMemoryIsLimitedBeforeTheServerOpens(t *testing.T) {
+	setVariables(t, "MYSQL_ROOT_PASSWORD=x")
+	dir, isLimited := t.TempDir(), false
+	e := Entry{Log: slog.New(slog.DiscardHandler), LimitMemory: func() { isLimited = !exists(filepath.Join(dir, "ibdata1")) }}
+	if _, err := e.prepareMySQL([]string{"--no-defaults", "--user=root", "--datadir=" + dir}); err != nil || !isLimited {
+		t.Errorf("%v; limited: %v", err, isLimited)
+	}
+}
+
+func TestRedisKeepsItsVolumeAtARestart(t *testing.T) {
+	own, official := t.TempDir(), t.TempDir()
+	os.WriteFile(filepath.Join(official, "dump.rdb"), nil, 0o600)
+	first := chooseRedisVolume(own, official)
+	os.Mkdir(filepath.Join(own, "backup"), 0o700) // docker exec works in this directory
+	if second := chooseRedisVolume(own, official); first != official || second != official {
+		t.Errorf("the starts use %s and %s, not %s", first, second, official)
+	}
+
+	own = t.TempDir()
+	os.WriteFile(filepath.Join(own, "dump.rdb"), nil, 0o600)
+	if got := chooseRedisVolume(own, official); got != own {
+		t.Errorf("a new container with data in %s uses %s", own, got)
+	}
+}

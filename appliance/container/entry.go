@@ -34,8 +34,10 @@ var servers = []string{"memcached", "redis-server", "mysqld", "serve"}
 type Entry struct {
 	// ReadServe returns the configuration of `panda serve`, or nil if the arguments start no node.
 	ReadServe func(args []string) *config.Config
-	Log       *slog.Logger
-	Stdout    io.Writer
+	// LimitMemory keeps the heap within the container's limit, as a server does when it starts. It may be nil.
+	LimitMemory func()
+	Log         *slog.Logger
+	Stdout      io.Writer
 }
 
 // Prepare returns the command line to run in place of args. It leaves the reporting of wrong options to the server.

@@ -44,7 +44,7 @@ func (e *Entry) initialize(in *initialization) error {
 		return nil
 	case !slices.Contains(names, "ibdata1") && exists(filepath.Join(dir, "mysql", "ibdata1")):
 		return fmt.Errorf("%s is not a data directory, but contains one; use the command serve, or --datadir=%s", dir, filepath.Join(dir, "mysql"))
-	case slices.Contains(names, "mysql") || slices.Contains(names, "ibdata1"):
+	case hasFiles(filepath.Join(dir, "mysql")) || slices.Contains(names, "ibdata1"):
 		if inputs != "" {
 			e.Log.Info(inputs+": not applied, because the data directory is initialized already", "datadir", dir)
 		}
@@ -57,6 +57,9 @@ func (e *Entry) initialize(in *initialization) error {
 	}
 	if in.scripts, err = e.findScripts(in.scriptFolder); err != nil {
 		return err
+	}
+	if e.LimitMemory != nil {
+		e.LimitMemory()
 	}
 	if err := e.fillAtomically(in); err != nil {
 		return fmt.Errorf("initializing %s: %w", dir, err)

@@ -77,6 +77,7 @@ func runScript(conn *client.Conn, name string, out io.Writer) error {
 	}
 	defer text.Close()
 	shell := sqlshell.New(conn, out, "table")
+	shell.Warnings = out
 	err = shell.Run(text)
 	var refusal *client.Error
 	switch {

@@ -25,6 +25,9 @@ const (
 	// tempFolder replaces a read-only /tmp. The dot keeps it from counting as a database.
 	tempFolder = ".panda-tmp"
 	folderMode = 0o750
+
+	// redisVolumeFile, in ownVolume, records that Redis's data is in redisVolume.
+	redisVolumeFile = ".panda-uses-data"
 )
 
 // chooseVolume returns `preferred`, unless only the other directory is in use.
@@ -36,14 +39,16 @@ func chooseVolume(preferred, other string) string {
 }
 
 // isInUse reports whether a directory has files or is a mount point.
-func isInUse(dir string) bool {
+func isInUse(dir string) bool { return isMounted(dir) || hasFiles(dir) }
+
+func isMounted(dir string) bool {
 	mounts, _ := os.ReadFile("/proc/self/mountinfo") // without it, only the files count
 	for line := range strings.Lines(string(mounts)) {
 		if fields := strings.Fields(line); len(fields) > 4 && fields[4] == dir {
 			return true
 		}
 	}
-	return hasFiles(dir)
+	return false
 }
 
 // enterRedisVolume changes to the official image's working directory, if the data belongs there.
@@ -51,7 +56,21 @@ func enterRedisVolume() error {
 	if dir, _ := os.Getwd(); dir != ownVolume || errors.Is(unix.Access(redisVolume, unix.W_OK), syscall.EROFS) {
 		return nil
 	}
-	return os.Chdir(chooseVolume(ownVolume, redisVolume))
+	return os.Chdir(chooseRedisVolume(ownVolume, redisVolume))
+}
+
+// chooseRedisVolume is like chooseVolume, but a restarted container keeps its choice. Commands of docker exec run in
+// `own`, and a file that they leave there must not hide the data.
+func chooseRedisVolume(own, official string) string {
+	record := filepath.Join(own, redisVolumeFile)
+	if exists(record) && !isMounted(own) && isInUse(official) {
+		return official
+	}
+	dir := chooseVolume(own, official)
+	if dir == official {
+		os.WriteFile(record, nil, 0o644) // a read-only directory gets no other files either
+	}
+	return dir
 }
 
 // listFiles returns the names in a directory, except those that file systems and orchestrators put there. A missing
@@ -117,15 +136,19 @@ func lock(name string) (unlock func(), err error) {
 	return func() { unix.Close(fd) }, nil
 }
 
-// makeFolder creates a directory for the user that the server runs as, unless it exists.
+// makeFolder creates a directory and its missing parents for the user that the server runs as, unless it exists.
 func makeFolder(dir, owner string) error {
 	if _, err := os.Stat(dir); err == nil {
 		return nil
 	}
+	first := filepath.Clean(dir)
+	for filepath.Dir(first) != first && !exists(filepath.Dir(first)) {
+		first = filepath.Dir(first)
+	}
 	if err := durable.MkdirAll(dir, folderMode); err != nil {
 		return err
 	}
-	return giveTo(owner, dir)
+	return giveTo(owner, first)
 }
 
 // giveTo makes a tree the property of the user that a server becomes if root starts it.

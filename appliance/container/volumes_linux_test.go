@@ -48,3 +48,19 @@ func TestLinkedDirectoryIsGivenToTheUser(t *testing.T) {
 		}
 	}
 }
+
+func TestNewParentsAreGivenToTheUser(t *testing.T) {
+	if os.Geteuid() != 0 {
+		t.Skip("only root can change a file's owner")
+	}
+	volume := t.TempDir()
+	if err := makeFolder(volume+"/data/mysql/", "nobody"); err != nil {
+		t.Fatal(err)
+	}
+	for name, staysRoots := range map[string]bool{"": true, "/data": false, "/data/mysql": false} {
+		var now unix.Stat_t
+		if err := unix.Stat(volume+name, &now); err != nil || (now.Uid == 0) != staysRoots {
+			t.Errorf("%s belongs to %d: %v", volume+name, now.Uid, err)
+		}
+	}
+}
