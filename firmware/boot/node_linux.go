@@ -16,7 +16,7 @@ const (
 	notifySocket     = "@panda/machine"
 	heartbeatTimeout = 30 * time.Second // like WatchdogSec= in the systemd unit
 	stopTime         = 15 * time.Minute // like TimeoutStopSec=
-	startTime        = 15 * time.Minute // like TimeoutStartSec=; includes recovery
+	startTime        = 6 * time.Hour    // like TimeoutStartSec=; includes recovery
 	restartDelayMin  = 500 * time.Millisecond
 	restartDelayMax  = 5 * time.Second
 	dumpTime         = 3 * time.Second // time for a hung node to print its stack traces
