@@ -74,6 +74,9 @@ func (e *Engine) Create(t *disk.Table, d *disk.Details) error {
 	if e.store == nil {
 		return errReadOnlyDirectory
 	}
+	if e.hasIbuf { // the dictionary could grow into a freed page that still has buffered changes
+		return fmt.Errorf("%s: %w", t, errBufferedChanges)
+	}
 	e.store.defining.Lock()
 	defer e.store.defining.Unlock()
 	if e.dictionaryEntry(t.Path) != nil { // check under the DDL lock, so that an existing table's file is not overwritten

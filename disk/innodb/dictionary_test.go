@@ -70,6 +70,17 @@ func TestTruncateRefusesReadOnlyTable(t *testing.T) {
 	}
 }
 
+func TestCreateRefusesBufferedChanges(t *testing.T) {
+	g := newRig(t)
+	g.e.store.stopBackground()
+	g.e.hasIbuf = true
+	other := *g.r.Table()
+	other.Name, other.Path = "other", "d/other"
+	if err := g.e.Create(&other, nil); !errors.Is(err, errBufferedChanges) || g.e.Has(other.Path) {
+		t.Errorf("have %v, want %v", err, errBufferedChanges)
+	}
+}
+
 func TestStrayFileBesideSystemTablespace(t *testing.T) {
 	g := newRig(t)
 	g.e.store.stopBackground()
