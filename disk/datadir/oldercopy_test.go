@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/dio/diotest"
 	"github.com/pandabeardb/panda/disk/frm"
 	"github.com/pandabeardb/panda/disk/innodb"
 	"github.com/pandabeardb/panda/disk/innodb/tablespace"
@@ -54,6 +55,51 @@ func TestOlderDefinition(t *testing.T) {
 		mustSucceed(t, d.Close())
 		d, err = Open(root, Options{Write: true})
 		mustSucceed(t, err)
+	}
+	mustSucceed(t, d.Close())
+}
+
+// MySQL changes the dictionary before the .frm file, so a failed ALTER TABLE leaves them with different indexes.
+func TestDefinitionWithOtherIndexes(t *testing.T) {
+	m := diotest.New()
+	d := openWithSchema(t, m)
+	define := func(keys ...disk.Index) *disk.Table {
+		table := &disk.Table{Schema: "s", Name: "t", Path: "s/t", Engine: "InnoDB", Collation: 8, Indexes: keys,
+			Columns: []disk.Column{{Name: "c", Type: disk.TypeLong, Length: 11, Flags: disk.FlagSigned, Collation: 8}}}
+		mustSucceed(t, frm.Layout(table, nil))
+		return table
+	}
+	key := func(name string, unique bool) disk.Index {
+		return disk.Index{Name: name, Unique: unique, Parts: []disk.KeyPart{{Column: 0}}}
+	}
+	a, b := key("a", true), key("b", true)
+	same, fewer, more, swapped := define(a, b), define(a), define(a, b, key("c", false)), define(b, a)
+	mustSucceed(t, d.Create(same, nil))
+	mustSucceed(t, d.Protect(same, nil))
+	if err := d.Protect(fewer, nil); err == nil || !strings.Contains(err.Error(), "index b") {
+		t.Errorf("CHECK TABLE with an undefined index: %v", err)
+	}
+	for _, table := range []*disk.Table{more, swapped} {
+		if _, err := d.Open(table); !errors.Is(err, innodb.ErrOtherColumns) {
+			t.Errorf("%d indexes, first %s: %v", len(table.Indexes), table.Indexes[0].Name, err)
+		}
+	}
+	mustSucceed(t, d.Close())
+
+	var reported error
+	report := func(err error) { reported = err }
+	d, err := OpenFolder(m, Options{Force: true, Damaged: report, PoolBytes: 1})
+	mustSucceed(t, err)
+	checker, err := d.NewChecker(func(int64) {})
+	mustSucceed(t, err)
+	if _, err = checker.readRows(more); err != nil || !errors.Is(reported, innodb.ErrOtherColumns) {
+		t.Errorf("a forced read with a missing index: %v; reported: %v", err, reported)
+	}
+	for table, isGood := range map[*disk.Table]bool{same: true, fewer: false, more: false} {
+		reported = nil
+		if checker.CheckTable(table, report); isGood != (reported == nil) {
+			t.Errorf("the check with %d indexes: %v", len(table.Indexes), reported)
+		}
 	}
 	mustSucceed(t, d.Close())
 }

@@ -20,6 +20,15 @@ func (d *Dir) Protect(t *disk.Table, rows disk.OpenTable) error {
 			return err
 		}
 	}
+	for _, part := range d.partsOf(t, disk.InnoDB) {
+		e, err := innodbOf(d)
+		if err == nil {
+			err = e.CheckDefinition(part)
+		}
+		if err != nil {
+			return err
+		}
+	}
 	if text, ok := rows.(interface{ Protect() error }); ok {
 		if err := text.Protect(); err != nil {
 			return err

@@ -109,6 +109,9 @@ func (c *Checker) CheckTable(t *disk.Table, damaged func(error)) (rows int64, er
 		c.system = newCheckedSpace(r.space, func(error) {}) // CheckSystem reports this damage
 		space = c.system
 	}
+	if err := c.engine.CheckDefinition(t); err != nil && r.id != 0 {
+		damaged(err)
+	}
 	rows = c.checkTree(btree{index: r.clustered, space: r.space}, space, 0, report)
 	var secondary []*index
 	for i, x := range r.indexes {
@@ -137,6 +140,22 @@ func (c *Checker) CheckTable(t *disk.Table, damaged func(error)) (rows int64, er
 		}
 	}
 	return rows, nil
+}
+
+// CheckDefinition fails if the dictionary has an index that a table's definition lacks. No change maintains such an index.
+// MySQL leaves one behind if ALTER TABLE fails or crashes after it has built the index.
+func (e *Engine) CheckDefinition(t *disk.Table) error {
+	entry := e.dictionaryEntry(t.Path)
+	if entry == nil {
+		return nil
+	}
+	for _, x := range entry.indexes {
+		if t.Index(x.name) < 0 && x.kind&indexClustered == 0 && x.name != "FTS_DOC_ID_INDEX" { // later MySQL versions add it for a fulltext index
+			return fmt.Errorf("%s: InnoDB's dictionary has an index %s that the .frm file lacks, so the index is not maintained; put back the latest "+
+				"version of that file if it is an older copy, and rebuild the table with ALTER TABLE … ENGINE=InnoDB", t, x.name)
+		}
+	}
+	return nil
 }
 
 // A treeCheck walks a B-tree depth first.

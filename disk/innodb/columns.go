@@ -72,6 +72,10 @@ func checkColumns(t *disk.Table, stored []storedColumn) error {
 	if difference == "" {
 		return nil
 	}
+	return otherDefinitionError(t, difference)
+}
+
+func otherDefinitionError(t *disk.Table, difference string) error {
 	return fmt.Errorf("%w: %s; put back the latest version of %s.frm, or copy the .frm file of an empty table with the latest definition",
 		ErrOtherColumns, difference, strings.SplitN(t.Path, "#", 2)[0])
 }

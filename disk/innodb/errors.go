@@ -13,7 +13,7 @@ import (
 var (
 	// ErrNotInDictionary means that the table has a definition but InnoDB does not know it.
 	ErrNotInDictionary = errors.New("InnoDB's dictionary does not have the table")
-	// ErrOtherColumns means that a table's .frm file and InnoDB's dictionary describe different columns.
+	// ErrOtherColumns means that a table's .frm file and InnoDB's dictionary describe different columns or indexes.
 	ErrOtherColumns = errors.New("the .frm file does not match the table's rows")
 	// ErrTablespaceMissing means that the file with the table's rows does not exist.
 	ErrTablespaceMissing = errors.New("the file with the table's rows is missing")

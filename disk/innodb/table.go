@@ -59,17 +59,32 @@ func (r *openTable) open(entry *tableEntry) error {
 		return r.findRoots()
 	}
 	r.id = entry.id
-	for _, x := range append([]*index{r.clustered}, r.indexes...) {
-		if x == nil {
+	if !r.clustered.findIn(entry) {
+		return otherDefinitionError(r.table, "InnoDB's dictionary has no clustered index "+r.clustered.name)
+	}
+	for i, x := range r.indexes {
+		if x == nil || x.findIn(entry) {
 			continue
 		}
-		at := slices.IndexFunc(entry.indexes, func(e indexEntry) bool { return e.name == x.name })
-		if at < 0 {
-			return fmt.Errorf("%w: it has no index %s", ErrNotInDictionary, x.name)
+		err := otherDefinitionError(r.table, "InnoDB's dictionary has no index "+x.name+", as after a crash of MySQL in DROP INDEX")
+		if r.engine.onDamage == nil {
+			return err
 		}
-		x.id, x.root = entry.indexes[at].id, entry.indexes[at].root
+		r.engine.onDamage(fmt.Errorf("%s: %w", r.table, err))
+		r.indexes[i] = nil
 	}
 	return r.openWordIndexes(entry)
+}
+
+// findIn takes an index's ID and root from the dictionary, and reports whether the dictionary has the index.
+func (x *index) findIn(entry *tableEntry) bool {
+	for _, e := range entry.indexes {
+		if e.name == x.name && x.clustered == (e.kind&(indexClustered|indexWords) != 0) {
+			x.id, x.root = e.id, e.root
+			return true
+		}
+	}
+	return false
 }
 
 // findRoots searches the table's own file for root pages, when there is no dictionary. The first belongs to the
