@@ -12,6 +12,7 @@
 //   - partitionreserve.go: the space that dropping partitions needs on a full disk
 //   - probe.go: telling a missing file from one that cannot be examined
 //   - witness.go: the marks that show whether another server has used the directory since a crash
+//   - mysqlddllog.go: changes of partitions that a crash of MySQL has interrupted
 //   - transaction.go: one transaction across several engines; xa.go: prepared transactions
 //   - open.go, mergetable.go: opening tables; package partitioned joins the parts of partitioned and MERGE tables
 //   - descriptors.go: the cache of open file descriptors

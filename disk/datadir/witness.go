@@ -152,7 +152,7 @@ func (d *Dir) prepareRecovery() error {
 	if p.err != nil {
 		return p.err
 	}
-	if err := d.refuseStaleLogs(); err != nil {
+	if err := errors.Join(d.refuseStaleLogs(), d.refuseMySQLDDLLog()); err != nil {
 		return err
 	}
 	return d.prepareRenameRecovery()
