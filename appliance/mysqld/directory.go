@@ -34,13 +34,16 @@ func (c *Config) checkInnoDBPaths() error {
 			return refuse(name, "InnoDB's files must be in the data directory; move them there and remove the option")
 		}
 	}
-	for i, f := range c.dataFiles() {
+	files := c.dataFiles()
+	for i, f := range files {
 		folder, name := filepath.Split(f.name)
 		if name != "ibdata"+strconv.Itoa(i+1) || folder != "" && !(homeGiven && c.isDataDir(folder)) {
 			return refuse("innodb_data_file_path", "the system tablespace must be ibdata1, ibdata2 and so on, in the data directory")
 		}
 		if f.limited {
 			c.warn("--innodb-data-file-path: max is not supported, and %s grows without a limit", name)
+		} else if !f.grows && i == len(files)-1 {
+			c.warn("--innodb-data-file-path: a fixed size is not supported, and %s grows without a limit; MySQL then needs :autoextend to start", name)
 		}
 	}
 	return nil
@@ -69,6 +72,7 @@ func (c *Config) absolutePath(name string) string {
 type dataFile struct {
 	name    string
 	bytes   int64
+	grows   bool
 	limited bool
 }
 
@@ -82,7 +86,7 @@ func (c *Config) dataFiles() (files []dataFile) {
 		size, _, _ := strings.Cut(rest, ":")
 		size, _ = variables.Normalize("innodb_log_file_size", size) // any integer variable can be used to parse a size
 		bytes, _ := strconv.ParseInt(size, 10, 64)
-		files = append(files, dataFile{name, bytes, strings.Contains(rest, ":max:")})
+		files = append(files, dataFile{name, bytes, strings.Contains(rest, ":autoextend"), strings.Contains(rest, ":max:")})
 	}
 	return files
 }

@@ -98,6 +98,18 @@ func TestRefusedOptions(t *testing.T) {
 	}
 }
 
+func TestSystemTablespaceLimitsAreReported(t *testing.T) {
+	for files, want := range map[string]int{"ibdata1:10M;ibdata2:10M:autoextend": 0, "ibdata1:10M;ibdata2:10M": 1, "ibdata1:10M:autoextend:max:1G": 1} {
+		c, exit := Read([]string{"--no-defaults", "--innodb-data-file-path=" + files})
+		if exit != nil {
+			t.Fatal(exit)
+		}
+		if len(c.Warnings) != want {
+			t.Errorf("%s: %q", files, c.Warnings)
+		}
+	}
+}
+
 func TestOpenAccessWarnings(t *testing.T) {
 	if said := doors(false, false, nil, "bind-address"); said != nil {
 		t.Error(said)
