@@ -3,6 +3,7 @@ package sql
 import (
 	"cmp"
 	"errors"
+	"slices"
 	"strings"
 
 	"github.com/pandabeardb/panda/disk"
@@ -103,6 +104,9 @@ func (s *Session) lockWriteTargets(statement ast.Statement) error {
 		if schema == "" || s.server.isVirtual(schema) || i < named && s.tempTables[tempKey(schema, t.Name)] != nil {
 			continue
 		}
+		if i > named && slices.ContainsFunc(changed[named:i], func(done *ast.TableName) bool { return done.Schema == t.Schema && done.Name == t.Name }) {
+			continue // RENAME TABLE can make views refer to each other
+		}
 		at, err := s.server.tables.ResolveName(schema, t.Name)
 		if err != nil { // an alias, or a missing table that the planner will report
 			continue
@@ -177,7 +181,7 @@ func (s tableLocking) execLockTables(q *ast.LockTables) error {
 	if err := s.session.replica.resumeCatchUp(); err != nil {
 		return err
 	}
-	locked, snapshots := mdl.LockedTables{}, map[mdl.TableRef]*planner.Source{}
+	locked, snapshots, seen := mdl.LockedTables{}, map[mdl.TableRef]*planner.Source{}, map[lockRequest]bool{}
 	for _, t := range q.Tables {
 		schema := s.session.resolveSchema(t.Table.Schema)
 		mode, find := mdl.ReadOnly, s.session.Find
@@ -197,7 +201,7 @@ func (s tableLocking) execLockTables(q *ast.LockTables) error {
 		if s.session.tempTables[tempKey(schema, t.Table.Name)] != nil {
 			continue
 		}
-		if err := s.lockWithUnderlying(source, cmp.Or(t.Table.Alias, t.Table.Name), mode, locked, snapshots); err != nil {
+		if err := s.lockWithUnderlying(source, cmp.Or(t.Table.Alias, t.Table.Name), mode, locked, snapshots, seen); err != nil {
 			return err
 		}
 	}
@@ -210,8 +214,20 @@ func (s tableLocking) execLockTables(q *ast.LockTables) error {
 	return s.session.locks.manager.MarkLockTables(&s.session.locks.owner)
 }
 
-// lockWithUnderlying locks a table for LOCK TABLES, together with the underlying tables of a view or MERGE table.
-func (s tableLocking) lockWithUnderlying(source *planner.Source, alias string, mode mdl.Mode, locked mdl.LockedTables, snapshots map[mdl.TableRef]*planner.Source) error {
+// A lockRequest is a table that LOCK TABLES locks in one mode.
+type lockRequest struct {
+	name mdl.TableRef
+	mode mdl.Mode
+}
+
+// lockWithUnderlying locks a table for LOCK TABLES, together with the underlying tables of a view or MERGE table. It
+// skips the requests in `seen`, because each level of nested views would otherwise double the work.
+func (s tableLocking) lockWithUnderlying(source *planner.Source, alias string, mode mdl.Mode, locked mdl.LockedTables, snapshots map[mdl.TableRef]*planner.Source, seen map[lockRequest]bool) error {
+	name := mdl.NewTableRef(source.Schema, source.Name, alias)
+	if seen[lockRequest{name, mode}] {
+		return nil
+	}
+	seen[lockRequest{name, mode}] = true
 	own, pinned := mode, s.session.onlyReads() && (source.View != nil || source.Table.Transactional())
 	if pinned {
 		own = mdl.SharedRead
@@ -224,11 +240,10 @@ func (s tableLocking) lockWithUnderlying(source *planner.Source, alias string, m
 		return err
 	}
 	for _, b := range below {
-		if err := s.lockWithUnderlying(b, b.Name, mode, locked, snapshots); err != nil {
+		if err := s.lockWithUnderlying(b, b.Name, mode, locked, snapshots, seen); err != nil {
 			return err
 		}
 	}
-	name := mdl.NewTableRef(source.Schema, source.Name, alias)
 	if g, ok := source.Rows.(disk.ConcurrentInserter); own == mdl.ReadLocal && source.View == nil {
 		if !ok || !g.AppendsAtEnd() { // new rows would fill gaps between existing ones
 			if err := s.session.acquireMDL(source.Schema, source.Name, alias, mdl.ReadOnly); err != nil {

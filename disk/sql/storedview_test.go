@@ -1,6 +1,7 @@
 package sql_test
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -64,5 +65,30 @@ func TestViewKeepsOperands(t *testing.T) {
 		"(SELECT id+4 FROM t ORDER BY `id+4`)", "(SELECT id+4 FROM t HAVING `id+4` > 0)"} {
 		g.run("CREATE OR REPLACE VIEW v AS SELECT "+item+" n FROM t", "")
 		g.run("SELECT n FROM v", "n\n5")
+	}
+}
+
+// TestLockNestedViews would need 2^40 steps if LOCK TABLES followed each path to the table.
+func TestLockNestedViews(t *testing.T) {
+	g := newHouse(t).guest("test")
+	g.run("CREATE TABLE v0 (a INT) SELECT 77 a", "")
+	for i := range 40 {
+		g.run(fmt.Sprintf("CREATE VIEW v%d AS SELECT a FROM v%d", i+1, i), "")
+	}
+	g.run("LOCK TABLES v40 READ, v20 READ", "")
+	g.run("SELECT a FROM v40", "77")
+	g.run("LOCK TABLES v40 READ, v20 WRITE", "")
+	g.run("UPDATE v20 SET a = 78", "")
+	g.run("SELECT a FROM v40", "78")
+	g.run("UNLOCK TABLES", "")
+}
+
+func TestWriteToRecursiveView(t *testing.T) {
+	g := newHouse(t).guest("test")
+	for _, statement := range []string{"CREATE TABLE t (a INT)", "CREATE VIEW v AS SELECT a FROM t", "CREATE VIEW w AS SELECT a FROM v", "DROP TABLE t", "RENAME TABLE w TO t"} {
+		g.run(statement, "")
+	}
+	for _, statement := range []string{"UPDATE v SET a = 1", "INSERT INTO v VALUES (1)", "DELETE FROM v"} {
+		g.run(statement, "contains view recursion")
 	}
 }
