@@ -146,14 +146,24 @@ func (s txnHost) Regenerate(t *disk.Table, old, now [][]byte) error {
 	return s.session.dmlState.Regenerate(t, old, now)
 }
 
-// checkMovedConstraints validates the names that a table's CHECK constraints get when the table is renamed.
-func (s schemaChange) checkMovedConstraints(t *disk.Table, schema, name string) error {
-	var names []string
+// checkGeneratedNames refuses a table name that makes the generated name of a CHECK constraint too long.
+func checkGeneratedNames(t *disk.Table, name string) error {
+	const nameMax = 64
 	for _, c := range t.Checks {
-		const nameMax = 64
 		if c.AfterTable && utf8.RuneCountInString(c.NameIn(name)) > nameMax {
 			return errno.New(errno.TooLongIdent, c.NameIn(name))
 		}
+	}
+	return nil
+}
+
+// checkMovedConstraints validates the names that a table's CHECK constraints get when the table is renamed.
+func (s schemaChange) checkMovedConstraints(t *disk.Table, schema, name string) error {
+	if err := checkGeneratedNames(t, name); err != nil {
+		return err
+	}
+	var names []string
+	for _, c := range t.Checks {
 		if c.AfterTable || schema != t.Schema {
 			names = append(names, c.NameIn(name))
 		}

@@ -394,7 +394,7 @@ func (s *Server) syncCommits() error {
 // outgoing foreign keys are valid.
 func (s schemaChange) checkNewTable(d *ddl.Builder) error {
 	t := &d.Table
-	err := firstError(s.server.tables.CheckNoOrphan(t.Schema, t.Name, t, &d.Details), s.checkConstraintNames(d))
+	err := firstError(s.server.tables.CheckNoOrphan(t.Schema, t.Name, t, &d.Details), firstError(checkGeneratedNames(t, t.Name), s.checkConstraintNames(d)))
 	if r := s.foreignKeyCatalog(t); r != nil && err == nil {
 		err = firstError(r.ValidateNew(d, t.Name), r.ValidateAsParent(t, ddl.CannotAddForeignKey(t.Schema, t.Name)))
 	}

@@ -56,8 +56,8 @@ func (s schemaChange) createRoutine(q *ast.CreateRoutine) error {
 	if err != nil {
 		return err
 	}
-	if max(len(made.Parameters), len(made.Comment)) > math.MaxUint16 { // mysql.proc would cut them
-		return errno.New(errno.TooLongBody, q.Name)
+	if err := checkRoutineSize(made); err != nil {
+		return err
 	}
 	if _, err := programs.Compile(q, &programs.Settings{Schema: schema, Collation: made.SchemaCollation, Session: &s.evalSession}); err != nil {
 		return err
@@ -81,6 +81,14 @@ func (s schemaChange) createRoutine(q *ast.CreateRoutine) error {
 		}
 		return a.GrantToCreator(by, made.Schema, made.Name, made.Function)
 	})
+}
+
+// checkRoutineSize refuses parameters or a comment that mysql.proc would cut.
+func checkRoutineSize(r *programs.Routine) error {
+	if max(len(r.Parameters), len(r.Comment)) > math.MaxUint16 {
+		return errno.New(errno.TooLongBody, r.Name)
+	}
+	return nil
 }
 
 // lockRoutineGrants locks the grant tables if creating or dropping a routine changes them.
@@ -195,6 +203,9 @@ func (s schemaChange) alterRoutine(q *ast.AlterRoutine) error {
 		return err
 	}
 	changed := r.Altered(&q.Options, s.evalSession.Now.Local())
+	if err := checkRoutineSize(changed); err != nil {
+		return err
+	}
 	if err := s.server.saveRoutine(changed); err != nil {
 		return err
 	}

@@ -18,6 +18,17 @@ func TestDefinitionsThatCannotBeStored(t *testing.T) {
 	g.run("CREATE TABLE u SELECT MAX((SELECT a FROM t LIMIT 1)) m FROM t", "") // a string column that has inherited members
 	g.run("CREATE PROCEDURE p(a INT"+strings.Repeat(" ", 1<<16)+", b INT) DO 1", "Routine body for 'p' is too long")
 	g.run(`CREATE DEFINER = 'a\nb'@'h' VIEW v AS SELECT 1`, "Definer is not fully qualified")
+	g.run("CREATE PROCEDURE p() DO 1", "")
+	g.run("ALTER PROCEDURE p COMMENT '"+strings.Repeat("x", 1<<16)+"'", "Routine body for 'p' is too long")
+	g.run("CREATE VIEW v AS SELECT "+strings.Repeat("- ", 3000)+"b n FROM t", "memory exhausted") // the stored text adds parentheses
+}
+
+// A generated name must be one that the reload of a dump accepts.
+func TestGeneratedNamesFit(t *testing.T) {
+	g, long := newHouse84(t).guest("test"), strings.Repeat("n", 64)
+	g.run("CREATE TABLE t ("+long+" INT, KEY ("+long+"), KEY ("+long+"), CHECK ("+long+" > 0))", "")
+	g.run("ALTER TABLE t DROP KEY "+long[:61]+"_2", "")
+	g.run("CREATE TABLE "+long+" LIKE t", "Identifier name '"+long+"_chk_1' is too long")
 }
 
 // A function's result has the type that a column of the same declaration has.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/collation"
@@ -134,7 +135,9 @@ func (d *Builder) addKey(k *ast.Key, flags uint16) error {
 func (d *Builder) uniqueIndexName(column string) string {
 	name := column
 	for i := 2; strings.EqualFold(name, primaryKeyName) || d.Table.Index(name) >= 0; i++ {
-		name = fmt.Sprintf("%s_%d", column, i)
+		if name = fmt.Sprintf("%s_%d", column, i); utf8.RuneCountInString(name) > nameMax {
+			name = fmt.Sprintf("%.*s_%d", nameMax-len("_64"), column, i)
+		}
 	}
 	return name
 }

@@ -8,6 +8,9 @@ func TooDeep(format string, values ...any) *Error {
 	return newWithMessage(StackOverrunNeedMore, "Thread stack overrun: "+format, values)
 }
 
+// ParserStackFull begins the syntax error of a statement that is nested too deeply, as in MySQL.
+const ParserStackFull = "memory exhausted"
+
 // NoMemory is the error of a statement that would use up the server's memory.
 func NoMemory(forWhat string) *Error {
 	return newWithMessage(OutOfResources, "Out of memory: the server has no room for %s", []any{forWhat})

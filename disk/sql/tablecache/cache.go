@@ -329,7 +329,7 @@ func (t *Cache) PutView(schema, name string, v *frm.View) error {
 		return errno.New(errno.MalformedDefiner)
 	}
 	_, _, err := parser.Parse([]byte(v.Text()), t.parserOptions)
-	if e, ok := err.(*errno.Error); ok && (e.Code == errno.StackOverrunNeedMore || e.Code == errno.OutOfResources) {
+	if e, ok := err.(*errno.Error); ok && (e.Code == errno.StackOverrunNeedMore || e.Code == errno.OutOfResources || strings.HasPrefix(e.Text, errno.ParserStackFull)) {
 		return err
 	}
 	return t.redefine(schema, name, datadir.PathOf(schema, name), func() error { return t.Dir.CreateView(schema, name, v) })

@@ -68,7 +68,7 @@ func (r *Scanner) CountRepeated(tokens int) {
 // Enter increases the nesting depth and fails beyond depthMax. Each call is paired with Leave.
 func (r *Scanner) Enter() {
 	if r.depth++; r.depth > depthMax {
-		r.FailWith("memory exhausted")
+		r.FailWith(errno.ParserStackFull)
 	}
 }
 
