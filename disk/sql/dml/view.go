@@ -43,6 +43,9 @@ func ResolveViewInsert(find func(schema, name string) (*planner.Source, error), 
 	checks := []ViewCondition{{view: top}}
 	var above []disk.Column // the columns of source that the enclosing view exposes
 	for source.View != nil {
+		if len(nested) == planner.ViewDepthMax {
+			return nil, nil, nil, errno.New(errno.ViewRecursive, source.Schema, source.Name)
+		}
 		v := source.View
 		if err := p.CheckViewFunctions(v); err != nil {
 			return nil, nil, nil, p.WrapViewError(top, err)

@@ -15,7 +15,8 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-const viewDepthMax = 64 // nesting of views
+// ViewDepthMax limits the nesting of views. RENAME TABLE can make views refer to each other.
+const ViewDepthMax = 64
 
 // A mergedView has no rows of its own. Its columns are expressions over its base tables, which take its place in the
 // join.
@@ -30,7 +31,7 @@ type mergedView struct {
 
 // insideView runs the callback with the default database, the character sets and the privileges of a view.
 func (p *Planner) insideView(source *Source, do func() error) error {
-	if p.viewDepth == viewDepthMax {
+	if p.viewDepth == ViewDepthMax {
 		return errno.New(errno.ViewRecursive, source.Schema, source.Name)
 	}
 	if p.viewDepth == 0 {
