@@ -2,6 +2,7 @@ package sql
 
 import (
 	"time"
+	"unicode/utf8"
 
 	"github.com/pandabeardb/panda/disk/collation"
 	"github.com/pandabeardb/panda/disk/sql/accounts"
@@ -112,6 +113,8 @@ func (s schemaChange) realStartTime() time.Time {
 	return s.evalSession.Now
 }
 
+const eventCommentMax = 64 // the characters in a comment of mysql.event
+
 // saveEvent checks that an event's body compiles, stores the event, and schedules its executions from `since` on. For
 // a rename, `renamed` is the old definition.
 func (s schemaChange) saveEvent(d, renamed *programs.EventDefinition, since time.Time) (err error) {
@@ -120,6 +123,9 @@ func (s schemaChange) saveEvent(d, renamed *programs.EventDefinition, since time
 	}
 	if _, err := d.Compile(&programs.Settings{Schema: d.Schema, Collation: d.SchemaCollation, Session: &s.evalSession}); err != nil {
 		return err
+	}
+	if utf8.RuneCount(d.Comment) > eventCommentMax {
+		s.warn("Warning", errno.New(errno.WarnDataTruncated, "comment", 1))
 	}
 	s.markReplicatedEvent(d)
 	if renamed == nil {

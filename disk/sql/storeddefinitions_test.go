@@ -21,6 +21,8 @@ func TestDefinitionsThatCannotBeStored(t *testing.T) {
 	g.run("CREATE PROCEDURE p() DO 1", "")
 	g.run("ALTER PROCEDURE p COMMENT '"+strings.Repeat("x", 1<<16)+"'", "Routine body for 'p' is too long")
 	g.run("CREATE VIEW v AS SELECT "+strings.Repeat("- ", 3000)+"b n FROM t", "memory exhausted") // the stored text adds parentheses
+	g.run("CREATE EVENT e ON SCHEDULE EVERY 1 DAY COMMENT '"+strings.Repeat("x", 63)+"éé' DO DO 1", "")
+	g.run("SHOW WARNINGS", "Data truncated for column 'comment'")
 }
 
 // A generated name must be one that the reload of a dump accepts.
