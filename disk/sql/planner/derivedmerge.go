@@ -20,6 +20,9 @@ const (
 	mergeCostMin = 1000
 	// mergeTablesMax bounds the tables of a statement whose derived tables are merged, so that no join gets too wide.
 	mergeTablesMax = 24
+	// mergeRepeatsMax bounds how often one item computes columns of merged tables again. Each level of derived tables
+	// that names a computed column twice would otherwise double the work.
+	mergeRepeatsMax = 128
 )
 
 // A derivedColumn is a column of a merged derived table.
@@ -147,8 +150,26 @@ func (t *Table) canMerge() bool {
 		if subqueryCost(e) > 0 || typ.IsTemporal() || typ.Merged && typ.Class() == values.ClassString || typ.Zerofill || typ.Column == disk.TypeBit || typ.Column == disk.TypeNull {
 			return false // materialization would convert such values in special ways
 		}
+		if repeatsMergedColumns(e) {
+			return false
+		}
 	}
 	return true
+}
+
+// repeatsMergedColumns reports whether an expression exceeds mergeRepeatsMax.
+func repeatsMergedColumns(e eval.Expression) bool {
+	seen, repeats := map[*storedValue]bool{}, 0
+	eval.Walk(e, func(e eval.Expression) bool {
+		if v, ok := e.(*storedValue); ok {
+			if seen[v] {
+				repeats++
+			}
+			seen[v] = true
+		}
+		return repeats <= mergeRepeatsMax
+	})
+	return repeats > mergeRepeatsMax
 }
 
 // mergeDerived adds the tables and conditions of a derived table to a nest.
