@@ -339,8 +339,8 @@ func prepareGreatestOrLeast(c *Call, s *eval.Session) error {
 }
 
 // greatestOrLeastDate returns the latest or earliest date and the index of its argument, or -1 if an argument is
-// NULL. The result `span` is the argument's value if it is a TIME.
-func greatestOrLeastDate(c *Call, ctx *eval.Context, sign int) (at int, best, span values.Value) {
+// NULL. The result `original` is the argument's value before its conversion to a date.
+func greatestOrLeastDate(c *Call, ctx *eval.Context, sign int) (at int, best, original values.Value) {
 	how := c.state.(*greatestState)
 	for i, arg := range c.Args {
 		v := arg.Eval(ctx)
@@ -350,12 +350,10 @@ func greatestOrLeastDate(c *Call, ctx *eval.Context, sign int) (at int, best, sp
 		was := v
 		v = ctx.AsDate(v, arg.Type(), how.date)
 		if order := values.Compare(&v, &best, nil) * sign; i == 0 || order > 0 || order == 0 && sign > 0 { // among equal dates, the last one counts as the greatest
-			if at, best, span = i, v, was; was.Kind != values.Time {
-				span = values.Value{}
-			}
+			at, best, original = i, v, was
 		}
 	}
-	return at, best, span
+	return at, best, original
 }
 
 // IsGreatestOrLeast reports whether the call is GREATEST or LEAST.
@@ -419,9 +417,9 @@ func (c *Call) EvalNumber(ctx *eval.Context, in values.Class) (v values.Value, o
 	if how.Mode != eval.AsDates {
 		return c.greatestOrLeastNumber(ctx, in), true
 	}
-	at, v, span := greatestOrLeastDate(c, ctx, c.sign())
-	if !span.IsNull() && in != values.ClassString { // HHMMSS followed by six zeros; 5.5 reads a negative time as a large unsigned number
-		m := span.AsTemporal()
+	at, v, original := greatestOrLeastDate(c, ctx, c.sign())
+	if original.Kind == values.Time && in != values.ClassString { // HHMMSS followed by six zeros; 5.5 reads a negative time as a large unsigned number
+		m := original.AsTemporal()
 		n := uint64(m.TimeNumber() * 1e6)
 		if m.Negative {
 			n = -n
@@ -484,11 +482,11 @@ func greatestOrLeast(c *Call, ctx *eval.Context) values.Value {
 	how := c.state.(*greatestState)
 	switch how.Mode {
 	case eval.AsDates:
-		at, v, _ := greatestOrLeastDate(c, ctx, c.sign())
+		at, _, v := greatestOrLeastDate(c, ctx, c.sign())
 		if at < 0 {
 			return v
 		}
-		return ctx.ConvertValue(c.Args[at].Eval(ctx), c.argType(at), &c.typ)
+		return ctx.ConvertValue(v, c.argType(at), &c.typ)
 	case eval.AsDoubles:
 		return c.greatestOrLeastNumber(ctx, values.ClassDouble)
 	}
