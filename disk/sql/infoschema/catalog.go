@@ -523,16 +523,24 @@ func fillReferentialConstraints(w *filler) error {
 	})
 }
 
-// referencedIndex returns the name of the parent table's index that a foreign key uses, or nil.
+// referencedIndex returns the name of the parent table's index that a foreign key uses, or nil. MySQL 8.4 names
+// only a unique index.
 func (w *filler) referencedIndex(f *disk.ForeignKey) any {
 	s, err := w.server.Table(f.Schema, f.Table)
-	if err != nil || s.Table == nil {
+	if err != nil || s.Table == nil || !s.Table.Transactional() {
 		return null
+	}
+	var clustered []disk.KeyPart // InnoDB appends these to each index
+	if at := s.Table.KeyIndex(); at >= 0 {
+		clustered = s.Table.Indexes[at].Parts
 	}
 	for i := range s.Table.Indexes {
 		x := &s.Table.Indexes[i]
-		if len(x.Parts) >= len(f.References) && slices.EqualFunc(x.Parts[:len(f.References)], f.References, func(p disk.KeyPart, name string) bool {
-			return strings.EqualFold(s.Table.Columns[p.Column].Name, name)
+		if !x.Ordered() || w.isDictionary() && !x.Unique {
+			continue
+		}
+		if parts := slices.Concat(x.Parts, clustered); len(parts) >= len(f.References) && slices.EqualFunc(parts[:len(f.References)], f.References, func(p disk.KeyPart, name string) bool {
+			return !p.Prefix && strings.EqualFold(s.Table.Columns[p.Column].Name, name)
 		}) {
 			return x.Name
 		}
