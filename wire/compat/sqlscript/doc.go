@@ -9,6 +9,8 @@
 // TestScriptsThroughViews also reads the queries of some packages through views, to check the text that a view stores.
 // TestScriptsThroughRestores replays the binary log of each script on a second server, and compares the two servers after
 // every change. The gate runs a sample of the scripts, and the long tier runs all.
+// TestScriptsThroughCrashes, in the long tier, recovers copies of the data directory from random points of each script, and then
+// opens them with MySQL 5.5.9.
 //
 // # Format
 //

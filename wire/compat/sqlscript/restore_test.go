@@ -3,10 +3,9 @@ package sqlscript
 import (
 	"errors"
 	"io"
-	"path/filepath"
+	"maps"
 	"regexp"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -38,20 +37,14 @@ func TestScriptsThroughRestores(t *testing.T) {
 	if *Rewrite {
 		return
 	}
-	var files []string
-	for _, owner := range []string{sqlPackage, sqlPackage + "/*", "../mysqlsql"} {
-		found, _ := filepath.Glob(owner + "/testdata/scripts/*.txt")
-		if files = append(files, found...); len(found) == 0 {
-			t.Fatal("no scripts in", owner)
-		}
-	}
+	scripts := allScripts(t)
 	for _, version := range []string{"5.5", "8.4"} {
 		for _, format := range []string{"STATEMENT", "MIXED", "ROW", "cluster"} {
 			t.Run(version+"/"+format, func(owner *testing.T) {
 				owner.Parallel()
 				var r *restore
-				for _, file := range files {
-					name := filepath.Base(filepath.Join(file, "../../..")) + "/" + strings.TrimSuffix(filepath.Base(file), ".txt")
+				for _, name := range slices.Sorted(maps.Keys(scripts)) {
+					file := scripts[name]
 					if isFor84(file) != (version == "8.4") || !testenv.Long() && !slices.Contains(restoredInGate, name) {
 						continue
 					}

@@ -21,6 +21,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/results"
 	"github.com/pandabeardb/panda/internal/testenv"
+	"github.com/pandabeardb/panda/wire/compat/mysqld"
 	"github.com/pandabeardb/panda/wire/mysql"
 )
 
@@ -60,9 +61,25 @@ func startShard(t *testing.T, options ...string) server {
 	return server{engine.SQL(), config.Socket}
 }
 
-// An observer reads all that a restore must reproduce.
+// allScripts maps the name of each script, as PACKAGE/TOPIC, to its file.
+func allScripts(t *testing.T) map[string]string {
+	scripts := map[string]string{}
+	for _, owner := range []string{sqlPackage, sqlPackage + "/*", "../mysqlsql"} {
+		files, _ := filepath.Glob(owner + "/testdata/scripts/*.txt")
+		if len(files) == 0 {
+			t.Fatal("no scripts in", owner)
+		}
+		for _, file := range files {
+			scripts[filepath.Base(filepath.Join(file, "../../.."))+"/"+strings.TrimSuffix(filepath.Base(file), ".txt")] = file
+		}
+	}
+	return scripts
+}
+
+// An observer reads all that a restore or a restart must reproduce.
 type observer struct {
-	session *sql.Session
+	rows    func(query string) ([][][]byte, error)
+	ignored *regexp.Regexp      // in the definitions of tables
 	content map[string][]string // by query: the sorted rows, or the error
 	locked  bool                // the content is incomplete, because another session has a lock
 }
@@ -72,7 +89,23 @@ func observe(t *testing.T, s server) *observer {
 	must(t, err)
 	t.Cleanup(func() { session.Close() })
 	session.Variables().TableLockWait = time.Millisecond
-	return &observer{session: session}
+	return &observer{ignored: counter, rows: func(query string) (rows [][][]byte, err error) {
+		var out results.Collector
+		err = session.Run([]byte(query), &out)
+		for _, row := range out.Rows {
+			texts := make([][]byte, len(row))
+			for i := range row {
+				if !row[i].IsNull() {
+					texts[i] = append([]byte{}, row[i].Text(nil)...)
+				}
+			}
+			rows = append(rows, texts)
+		}
+		if e, ok := errors.AsType[*errno.Error](err); ok {
+			err = &mysqld.Error{Code: int(e.Code)}
+		}
+		return rows, err
+	}}
 }
 
 var (
@@ -82,19 +115,22 @@ var (
 
 // ask returns the rows of a query.
 func (o *observer) ask(query string) (rows [][]string) {
-	var out results.Collector
 	if o.locked {
 		return nil
-	} else if err := o.session.Run([]byte(query), &out); err != nil {
-		e, ok := errors.AsType[*errno.Error](err)
-		o.locked, o.content[query] = ok && e.Code == errno.LockWaitTimeout, []string{err.Error()}
+	}
+	answer, err := o.rows(query)
+	if e, ok := errors.AsType[*mysqld.Error](err); ok {
+		o.locked, o.content[query] = errno.Code(e.Code) == errno.LockWaitTimeout, []string{fmt.Sprint("error ", e.Code)}
+		return nil
+	} else if err != nil {
+		o.content[query] = []string{err.Error()}
 		return nil
 	}
-	for _, row := range out.Rows {
+	for _, row := range answer {
 		texts := slices.Repeat([]string{"NULL"}, len(row))
 		for i := range row {
-			if !row[i].IsNull() {
-				texts[i] = string(row[i].Text(nil))
+			if row[i] != nil {
+				texts[i] = string(row[i])
 			}
 		}
 		rows = append(rows, texts)
@@ -102,12 +138,13 @@ func (o *observer) ask(query string) (rows [][]string) {
 	return rows
 }
 
-// note adds the rows of a query to the content, without the parts that match `ignored`. That expression may be nil.
+// note adds the rows of a query to the content, without the parts that match `ignored`, except for its group "kept".
+// That expression may be nil.
 func (o *observer) note(query string, ignored *regexp.Regexp) string {
 	for _, row := range o.ask(query) {
 		text := fmt.Sprintf("%q", row)
 		if ignored != nil {
-			text = ignored.ReplaceAllString(text, "")
+			text = ignored.ReplaceAllString(text, "${kept}")
 		}
 		o.content[query] = append(o.content[query], text)
 	}
@@ -146,7 +183,7 @@ func (o *observer) readCatalog() {
 }
 
 func (o *observer) readTable(name string) {
-	definition := o.note("SHOW CREATE TABLE "+name, counter)
+	definition := o.note("SHOW CREATE TABLE "+name, o.ignored)
 	if !strings.Contains(definition, `"CREATE TABLE`) || strings.Contains(definition, "ENGINE=MEMORY") { // a restore leaves MEMORY tables empty
 		return
 	}
