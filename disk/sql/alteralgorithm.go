@@ -82,7 +82,7 @@ func (p *alterPlan) chooseCopy() (alterMethod, error) {
 	if p.temporary || s.client.replicator != nil || s.locks.lockedTables != nil {
 		return c, nil
 	}
-	if !s.locks.favorsDDL && !s.prefersOnlineCopy(q) && p.dropsCascade() && p.onlineObstacle() == "" {
+	if !s.locks.favorsDDL && s.replica == nil && !s.prefersOnlineCopy(q) && p.dropsCascade() && p.onlineObstacle() == "" {
 		return &onlineCopy{copyAlter: c}, nil // the table lock keeps out the writers, but not the cascades
 	}
 	if !s.prefersOnlineCopy(q) || p.source.Rows.Bytes() < onlineCopyBytes {

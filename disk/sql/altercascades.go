@@ -8,7 +8,7 @@ import (
 
 // Cascades can change a table while ALTER TABLE copies it. They reach a blocking copy through its own foreign keys, so it
 // misses those of a key that the statement drops. The binary log would have the cascade before the ALTER TABLE, and a slave
-// would keep a change that its master has lost.
+// would keep a change that its master has lost. Personality.FavorsDDL and a cluster prevent such cascades by locks.
 
 // dropsCascade reports whether the new definition lacks a foreign key that changes the table's rows.
 func (p *alterPlan) dropsCascade() bool {
