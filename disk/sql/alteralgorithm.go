@@ -82,8 +82,8 @@ func (p *alterPlan) chooseCopy() (alterMethod, error) {
 	if p.temporary || s.client.replicator != nil || s.locks.lockedTables != nil {
 		return c, nil
 	}
-	if !s.locks.favorsDDL && s.replica == nil && !s.prefersOnlineCopy(q) && p.dropsCascade() && p.onlineObstacle() == "" {
-		return &onlineCopy{copyAlter: c}, nil // the table lock keeps out the writers, but not the cascades
+	if !s.locks.favorsDDL && s.replica == nil && p.dropsCascade() && p.onlineObstacle() == "" {
+		return &onlineCopy{copyAlter: c}, nil // under MySQL 5.5's locks, the table lock keeps out the writers, but not the cascades
 	}
 	if !s.prefersOnlineCopy(q) || p.source.Rows.Bytes() < onlineCopyBytes {
 		return c, nil
@@ -97,6 +97,15 @@ func (p *alterPlan) chooseCopy() (alterMethod, error) {
 		return nil, errno.New(errno.AlterNotSupported, "LOCK=NONE", obstacle, "LOCK=SHARED")
 	}
 	return c, nil
+}
+
+// dropsCascade reports whether the new definition lacks a foreign key that changes the table's rows. Cascades reach a
+// blocking copy through its own keys, so it would miss those of that key, and a slave would not.
+func (p *alterPlan) dropsCascade() bool {
+	return slices.ContainsFunc(p.outgoing, func(old disk.ForeignKey) bool {
+		return (disk.Cascades(old.OnDelete) || disk.Cascades(old.OnUpdate)) &&
+			!slices.ContainsFunc(p.definition.Details.ForeignKeys, func(k disk.ForeignKey) bool { return k.Name == old.Name })
+	})
 }
 
 // onlineObstacle returns the reason why an onlineCopy cannot make the change, or "".

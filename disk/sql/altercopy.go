@@ -29,9 +29,8 @@ type copyAlter struct {
 	log       datadir.ChangeLog // nil unless the copy is online
 	mode      eval.Mode         // with which the rows are converted
 	copied    uint64
-	cascades  uint64 // the result of countCascades when the last row had been copied
-	sorted    bool   // replicaCopyOrder determines the order of the rows
-	unchecked bool   // MySQL 5.5 would leave the rows in place, and so not check their values
+	sorted    bool // replicaCopyOrder determines the order of the rows
+	unchecked bool // MySQL 5.5 would leave the rows in place, and so not check their values
 }
 
 func (c *copyAlter) build() (err error) {
@@ -131,10 +130,6 @@ func (c *copyAlter) fill(order []ast.OrderItem) (err error) {
 	if c.copied, err = s.copyRows(source, c.made, d, c.log, order, c.lost, ignore); err != nil {
 		return err
 	}
-	c.cascades = c.countCascades() // the row locks of the scan still keep cascades waiting
-	if err := s.txn.Commit(); err != nil {
-		return err
-	}
 	if s.dmlState.Dropped > 0 && s.variables.ForeignKeyChecks && (dmlHost{s.Session}).IsReferenced(source) { // the duplicates that IGNORE drops may have children
 		return errno.New(errno.RowIsReferenced)
 	}
@@ -211,7 +206,7 @@ func (c *copyAlter) swap() error {
 		}
 	}
 	c.made = nil
-	return c.noted.note(s.replaceTable(source, made, c.name, c.temporary, c.seal))
+	return c.noted.note(s.replaceTable(source, made, c.name, c.temporary, c.noted))
 }
 
 func (c *copyAlter) discard() error {
@@ -244,8 +239,8 @@ func (s schemaChange) dropUnfinishedTable(made *planner.Source, temporary bool) 
 	return s.dropTable(made.Schema, made.Name)
 }
 
-// replaceTable replaces an old table with a new one. It calls `seal` once cascades can no longer change either.
-func (s schemaChange) replaceTable(old, made *planner.Source, name string, temporary bool, seal func() error) error {
+// replaceTable replaces an old table with a new one. The parameter `noted` may be nil.
+func (s schemaChange) replaceTable(old, made *planner.Source, name string, temporary bool, noted *notedCopy) error {
 	if temporary {
 		return s.moveTable(&ast.TableName{Schema: made.Schema, Name: made.Name}, &ast.TableName{Schema: made.Schema, Name: name}, true)
 	}
@@ -256,7 +251,7 @@ func (s schemaChange) replaceTable(old, made *planner.Source, name string, tempo
 			return err
 		}
 		err := s.withoutCascades(func() error {
-			if err := firstError(s.holdCascades(old.Table), seal()); err != nil {
+			if err := firstError(s.holdCascades(old.Table), noted.seal()); err != nil {
 				return err
 			}
 			return s.server.tables.Replace(old, made, r.Replace)
@@ -288,7 +283,7 @@ type tableReplacer interface {
 	Replace(old, by *disk.Table) error
 }
 
-// copyRows copies all rows, converting the values of columns whose type has changed. The caller commits. log may be nil.
+// copyRows copies all rows, converting the values of columns whose type has changed. log may be nil.
 func (s schemaChange) copyRows(from, to *planner.Source, d *ddl.Builder, log datadir.ChangeLog, ordered []ast.OrderItem, lost []int, ignore bool) (copied uint64, err error) {
 	w, err := s.openWriter(s.newEvalContext(s.newPlanner(nil), nil), to, to.Name, mdl.SharedWrite, ignore)
 	if err != nil {
@@ -302,7 +297,10 @@ func (s schemaChange) copyRows(from, to *planner.Source, d *ddl.Builder, log dat
 	if len(lost) > 0 {
 		c = partitions.SkipPartitions(c, lost, from.Table, from.Rows.Form())
 	}
-	return w.CopyRows(from, c, d.Origin)
+	if copied, err = w.CopyRows(from, c, d.Origin); err != nil {
+		return copied, err
+	}
+	return copied, s.txn.Commit()
 }
 
 // scanForCopy returns all rows of a table, in the order of ALTER TABLE … ORDER BY if there is one.

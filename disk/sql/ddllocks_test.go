@@ -197,17 +197,16 @@ func TestForUpdateAndReadLocks(t *testing.T) {
 
 // A slave applies a cascade that is logged before an ALTER TABLE, so the master must not lose it.
 func TestCascadeWhileItsKeyIsDropped(t *testing.T) {
-	for _, c := range []struct{ key, alter, answer string }{
-		{"PRIMARY KEY", "DROP FOREIGN KEY fk", "2 affected"},
-		{"PRIMARY KEY", "DROP FOREIGN KEY fk, ADD FOREIGN KEY (p) REFERENCES parent (id) ON DELETE CASCADE", "2 affected"},
-		{"PRIMARY KEY", "DROP FOREIGN KEY fk, ADD FOREIGN KEY (p) REFERENCES parent (id) ON DELETE SET NULL", "Deadlock"},
-		{"", "DROP FOREIGN KEY fk", "Deadlock"},
+	for _, c := range []struct{ alter, answer string }{
+		{"DROP FOREIGN KEY fk", "2 affected"},
+		{"DROP FOREIGN KEY fk, LOCK=NONE", ""},
+		{"DROP FOREIGN KEY fk, ADD FOREIGN KEY (p) REFERENCES parent (id) ON DELETE CASCADE", "2 affected"},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			h := newHouse(t)
 			a, b, reader := h.guest("test"), h.guest("test"), h.guest("test")
 			a.run("CREATE TABLE parent (id INT PRIMARY KEY) SELECT 1 AS id UNION SELECT 2", "")
-			a.run("CREATE TABLE child (id INT "+c.key+", p INT, CONSTRAINT fk FOREIGN KEY (p) REFERENCES parent (id) ON DELETE CASCADE)", "")
+			a.run("CREATE TABLE child (id INT PRIMARY KEY, p INT, CONSTRAINT fk FOREIGN KEY (p) REFERENCES parent (id) ON DELETE CASCADE)", "")
 			a.run("INSERT child VALUES (1, 1), (2, 2)", "")
 			reader.run("BEGIN", "")
 			reader.run("SELECT * FROM child", "")
@@ -216,9 +215,6 @@ func TestCascadeWhileItsKeyIsDropped(t *testing.T) {
 			reader.run("COMMIT", "")
 			altered(c.answer)
 			a.run("SELECT CONCAT('[', GROUP_CONCAT(id), ']') FROM child", "[2]")
-			if c.answer == "Deadlock" {
-				a.run("ALTER TABLE child "+c.alter, "1 affected")
-			}
 		})
 	}
 }

@@ -398,7 +398,7 @@ func (f *follower) copyStored(step *definitionStep) error {
 		f.session.txn.Abort()
 		return errors.Join(err, f.session.schemaChange().dropUnfinishedTable(made, false))
 	}
-	return f.session.schemaChange().replaceTable(old, made, old.Name, false, func() error { return nil })
+	return f.session.schemaChange().replaceTable(old, made, old.Name, false, nil)
 }
 
 // copyAsLeader copies the rows of a table with the settings of the leader's session, and returns their checksum. The
@@ -428,9 +428,6 @@ func (f *follower) copyAsLeader(old, made *planner.Source, c *copySettings) (sum
 	d := &ddl.Builder{Table: *made.Table, Origin: c.Origin}
 	if ordered, err = f.session.schemaChange().replicaCopyOrder(old, d, ordered, c.Ignore, c.LikeRC1); err == nil {
 		_, err = f.session.schemaChange().copyRows(old, made, d, nil, ordered, c.LostPartitions, c.Ignore)
-	}
-	if err == nil {
-		err = f.session.txn.Commit()
 	}
 	if err != nil {
 		return nil, err
