@@ -200,14 +200,16 @@ func TestCascadeWhileItsKeyIsDropped(t *testing.T) {
 	for _, c := range []struct{ alter, answer string }{
 		{"DROP FOREIGN KEY fk", "2 affected"},
 		{"DROP FOREIGN KEY fk, LOCK=NONE", ""},
+		{"DROP FOREIGN KEY other, ADD FOREIGN KEY (q) REFERENCES parent (id)", "2 affected"}, // the cascade uses a key that stays
 		{"DROP FOREIGN KEY fk, ADD FOREIGN KEY (p) REFERENCES parent (id) ON DELETE CASCADE", "2 affected"},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			h := newHouse(t)
 			a, b, reader := h.guest("test"), h.guest("test"), h.guest("test")
 			a.run("CREATE TABLE parent (id INT PRIMARY KEY) SELECT 1 AS id UNION SELECT 2", "")
-			a.run("CREATE TABLE child (id INT PRIMARY KEY, p INT, CONSTRAINT fk FOREIGN KEY (p) REFERENCES parent (id) ON DELETE CASCADE)", "")
-			a.run("INSERT child VALUES (1, 1), (2, 2)", "")
+			a.run("CREATE TABLE child (id INT PRIMARY KEY, p INT, q INT, CONSTRAINT fk FOREIGN KEY (p) REFERENCES parent (id) ON DELETE CASCADE, "+
+				"CONSTRAINT other FOREIGN KEY (q) REFERENCES parent (id) ON DELETE CASCADE)", "")
+			a.run("INSERT child VALUES (1, 1, NULL), (2, 2, NULL)", "")
 			reader.run("BEGIN", "")
 			reader.run("SELECT * FROM child", "")
 			altered := a.start("ALTER TABLE child " + c.alter)
