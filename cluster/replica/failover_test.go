@@ -3,7 +3,6 @@ package replica
 import (
 	"context"
 	"encoding/binary"
-	"errors"
 	"log/slog"
 	"net"
 	"sync"
@@ -39,6 +38,10 @@ type node struct {
 	loop   sync.Mutex
 	disk   *disk // nil if the node keeps no log
 
+	life    context.Context // ends when the node's loop stops
+	end     context.CancelFunc
+	serving sync.WaitGroup // the goroutines that serve connections
+
 	isDeaf atomic.Bool // the node's input is delayed
 }
 
@@ -68,6 +71,7 @@ func (all *nodes) open(id route.NodeID, disk *disk) *node {
 		all.t.Fatal(err)
 	}
 	n := &node{store: store, disk: disk}
+	n.life, n.end = context.WithCancel(context.Background())
 	stream := effects.New(store, effects.Config{Loops: 1})
 	stream.TrackSlots()
 	env := Env{
@@ -93,6 +97,8 @@ func (all *nodes) open(id route.NodeID, disk *disk) *node {
 		writer.Go(func() { disk.run(n.Replicator, stop) })
 	}
 	all.t.Cleanup(func() {
+		n.stopLoop()
+		n.serving.Wait()
 		n.Close()
 		close(stop)
 		writer.Wait()
@@ -105,10 +111,32 @@ func (all *nodes) open(id route.NodeID, disk *disk) *node {
 func (all *nodes) dial(_ context.Context, id route.NodeID) (net.Conn, error) {
 	n := all.list[id]
 	if n == nil {
-		return nil, errors.New("connection refused")
+		return nil, errUnreachable
+	}
+	return n.accept(func(c net.Conn) net.Conn { return c })
+}
+
+func (n *node) isAlive() bool { return n.life.Err() == nil }
+
+// stopLoop closes the node's connections and refuses new ones. The store must stay open until node.serving is done.
+func (n *node) stopLoop() {
+	n.loop.Lock()
+	defer n.loop.Unlock()
+	n.end()
+}
+
+// accept returns a new connection to the node, whose end of it is passed through `wrap`.
+func (n *node) accept(wrap func(net.Conn) net.Conn) (net.Conn, error) {
+	n.loop.Lock()
+	defer n.loop.Unlock()
+	if !n.isAlive() {
+		return nil, errUnreachable
 	}
 	here, there := net.Pipe()
-	go n.serve(there)
+	n.serving.Go(func() {
+		defer context.AfterFunc(n.life, func() { there.Close() })()
+		n.serve(wrap(there))
+	})
 	return here, nil
 }
 

@@ -52,9 +52,6 @@ type process struct {
 	host     *host
 	space    *object.Space
 	keyspace *persist.Keyspace
-	life     context.Context
-	end      context.CancelFunc
-	serving  sync.WaitGroup
 
 	state     *topology.State
 	lease     period
@@ -64,8 +61,6 @@ type process struct {
 	cuts      atomic.Int64 // calls of Env.Cut
 	receipts  sync.Map     // the clients that have their reply
 }
-
-func (p *process) isAlive() bool { return p.life.Err() == nil }
 
 // sleep waits for d, and reports whether the process is still alive.
 func (p *process) sleep(d time.Duration) bool {
@@ -129,9 +124,7 @@ func (p *process) newEnv(stream *effects.Stream, generation int64) Env {
 }
 
 func (p *process) kill() {
-	p.loop.Lock()
-	p.end()
-	p.loop.Unlock()
+	p.stopLoop()
 	p.host.disk = p.host.disk.Crash(diotest.Tear{Sector: 512, Keep: func(int, int, int) bool { return true }, Sizes: true, Names: 1})
 	p.unnoticed.begin(p.sim.duration(2 * time.Second))
 	p.sim.closing.Go(func() {
@@ -191,18 +184,11 @@ func (p *process) dial(ctx context.Context, id route.NodeID) (net.Conn, error) {
 			return nil, errUnreachable
 		}
 	}
-	to := h.process.Load()
-	to.loop.Lock()
-	defer to.loop.Unlock()
-	if !p.isAlive() || !to.isAlive() {
+	if !p.isAlive() {
 		return nil, errUnreachable
 	}
-	here, there := net.Pipe()
-	to.serving.Go(func() {
-		defer context.AfterFunc(to.life, func() { there.Close() })()
-		to.serve(&slowConn{there, p, to})
-	})
-	return here, nil
+	to := h.process.Load()
+	return to.accept(func(c net.Conn) net.Conn { return &slowConn{c, p, to} })
 }
 
 // A slowConn is the receiving end of a link. A partition delays the link's bytes, so they may arrive after their sender
