@@ -11,5 +11,6 @@
 // # Invariants
 //
 //  1. Output that it cannot parse is printed, not dropped.
-//  2. The output of a test that did not finish, because of a timeout or a crash, is printed.
+//  2. The output of a test that did not finish, because of a timeout or a crash, is printed. So is the report of
+//     a crash between two tests.
 package main

@@ -22,6 +22,7 @@ type event struct {
 type report struct {
 	to      io.Writer
 	outputs map[testName][]string // output of the tests that have not ended
+	passed  map[string][]string   // for each package, the output of its last test, if that test passed or was skipped
 	slow    []event               // top-level tests that took at least slowSeconds
 	tiers   map[string]int        // for each other tier, the number of tests that were skipped because they belong to it
 }
@@ -34,11 +35,14 @@ const (
 // otherTier matches the skip reason that internal/testenv gives for a test of another tier.
 var otherTier = regexp.MustCompile(`: runs in (make [a-z-]+)$`)
 
+// resultLine matches the last line that a test writes.
+var resultLine = regexp.MustCompile(`--- (PASS|SKIP): `)
+
 // testName identifies a test, or the package itself if test is "".
 type testName struct{ pkg, test string }
 
 func newReport(to io.Writer) *report {
-	return &report{to: to, outputs: map[testName][]string{}, tiers: map[string]int{}}
+	return &report{to: to, outputs: map[testName][]string{}, passed: map[string][]string{}, tiers: map[string]int{}}
 }
 
 // read reports events until there are no more.
@@ -78,6 +82,8 @@ func (r *report) line(line string) {
 		r.slow = append(r.slow, e)
 	}
 	switch e.Action {
+	case "run":
+		delete(r.passed, e.Package)
 	case "output":
 		r.output(name, e.Output)
 	case "build-output":
@@ -86,7 +92,7 @@ func (r *report) line(line string) {
 		if e.Test == "" {
 			r.rest(e.Package)
 		}
-		delete(r.outputs, name)
+		r.setAside(name)
 	case "skip":
 		why := reason(r.outputs[name])
 		if tier := otherTier.FindStringSubmatch(why); tier != nil {
@@ -94,9 +100,10 @@ func (r *report) line(line string) {
 		} else if e.Test != "" {
 			fmt.Fprintf(r.to, "SKIPPED: %s %s: %s\n", e.Package, e.Test, why)
 		}
-		delete(r.outputs, name)
+		r.setAside(name)
 	case "fail":
 		if e.Test == "" {
+			r.afterResult(e.Package)
 			r.rest(e.Package)
 			return
 		}
@@ -111,6 +118,21 @@ func (r *report) output(name testName, text string) {
 		r.outputs[name] = append(r.outputs[name], text)
 	} else if text != "PASS\n" {
 		io.WriteString(r.to, text)
+	}
+}
+
+// setAside removes the output of a test that did not fail, but keeps it until the package's next test begins.
+func (r *report) setAside(name testName) {
+	r.passed[name.pkg] = r.outputs[name]
+	delete(r.outputs, name)
+}
+
+// afterResult prints the output of a package's last test if it goes on after the result line. If the process crashes
+// between two tests, go test attributes the crash report to the test that has just passed.
+func (r *report) afterResult(pkg string) {
+	output := r.passed[pkg]
+	if at := slices.IndexFunc(output, resultLine.MatchString); at >= 0 && at < len(output)-1 {
+		io.WriteString(r.to, strings.Join(output, ""))
 	}
 }
 

@@ -51,6 +51,19 @@ func TestPassesAreQuiet(t *testing.T) {
 `, "ok  \tp\t(cached)\n?   \tq\t[no test files]\n")
 }
 
+func TestCrashBetweenTestsIsPrinted(t *testing.T) {
+	wantReport(t, `{"Action":"output","Package":"p","Test":"TestA","Output":"--- PASS: TestA (0.00s)\n"}
+{"Action":"output","Package":"p","Test":"TestA","Output":"fatal error: fault\n"}
+{"Action":"pass","Package":"p","Test":"TestA"}
+{"Action":"output","Package":"q","Test":"TestB","Output":"--- PASS: TestB (0.00s)\n"}
+{"Action":"pass","Package":"q","Test":"TestB"}
+{"Action":"output","Package":"p","Output":"FAIL\tp\t0.1s\n"}
+{"Action":"fail","Package":"p"}
+{"Action":"output","Package":"q","Output":"FAIL\tq\t0.1s\n"}
+{"Action":"fail","Package":"q"}
+`, "FAIL\tp\t0.1s\n--- PASS: TestA (0.00s)\nfatal error: fault\nFAIL\tq\t0.1s\n")
+}
+
 func TestFailuresArePrinted(t *testing.T) {
 	wantReport(t, `{"ImportPath":"q","Action":"build-output","Output":"q/q.go:3: undefined: x\n"}
 {"ImportPath":"q","Action":"build-fail"}
