@@ -3,20 +3,16 @@ package effects
 import (
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"github.com/pandabeardb/panda/slab/effects/record"
 )
-
-// takeEvery is how often Cut polls for the end of a loop's turn, in case the loop does not notify Cut.
-const takeEvery = time.Millisecond
 
 // Source buffers the effects of one producer until Cut takes them. Each loop has its own Source, and one additional
 // Source serves all other goroutines. Effects are appended under the shard lock. A loop that calls BeginTurn and
 // EndTurn holds the source's lock from its first effect to the end of the turn, which saves 13 of the 60 ns that an
 // effect takes. The holder of a shard lock must never wait for another loop's source.
 type Source struct {
-	mu     sync.Mutex
+	mu     sync.Mutex    // released by `unlock`, which serves a waiting Cut
 	turn   bool          // used only by the loop: keep mu locked until the turn ends
 	kept   bool          // used only by the loop: mu is held
 	wanted atomic.Uint64 // the group that Cut is waiting for, or 0
@@ -65,10 +61,14 @@ func (b *Source) EndTurn() (touched record.Group) {
 // release unlocks the source, which the first effect of a turn or command has locked.
 func (b *Source) release() {
 	b.kept = false
+	b.unlock()
+}
+
+func (b *Source) unlock() {
+	b.mu.Unlock()
 	if b.wanted.Load() != 0 {
 		b.handOver()
 	}
-	b.mu.Unlock()
 }
 
 // Pending returns the number of bytes that some reader has yet to consume. Only the source's own loop may call it.
@@ -78,7 +78,7 @@ func (b *Source) Pending() int64 { return b.appended - b.read.Load() }
 func (b *Source) pending() int64 {
 	if b.mu.TryLock() {
 		b.seen.Store(b.appended - b.read.Load())
-		b.mu.Unlock()
+		b.unlock()
 	}
 	return b.seen.Load()
 }
@@ -88,38 +88,30 @@ func (b *Source) idle() bool {
 	if !b.mu.TryLock() {
 		return false
 	}
-	defer b.mu.Unlock()
+	defer b.unlock()
 	return b.appended == b.read.Load()
 }
 
 // take returns the records that this source added to a closed group. If the loop is in a turn, the loop hands the
 // records over when the turn ends. `take` never blocks on the lock, because the Mutex could then pass to Cut, and the
 // loop would stall until Cut is scheduled.
-func (b *Source) take(group record.Group, wait *time.Timer) *Batch {
+func (b *Source) take(group record.Group) *Batch {
 	b.wanted.Store(uint64(group))
-	for {
-		if b.mu.TryLock() {
-			b.handOver()
-			b.mu.Unlock()
-			<-b.given
-			return &b.taken
-		}
-		wait.Reset(takeEvery)
-		select {
-		case <-b.given:
-			wait.Stop()
-			return &b.taken
-		case <-wait.C:
-		}
-	}
+	b.handOver()
+	<-b.given
+	return &b.taken
 }
 
-// handOver passes the closed group to a waiting call of `take`, if there is one. The lock is held.
+// handOver passes the closed group to a waiting call of `take`. It does nothing if another goroutine holds the lock or is
+// about to get it, because that goroutine looks at Source.wanted after it has unlocked.
 func (b *Source) handOver() {
-	if group := b.wanted.Swap(0); group != 0 {
-		b.taken, b.halves[group&1] = b.halves[group&1], b.taken
-		b.seen.Store(b.appended - b.read.Load())
-		b.given <- struct{}{} // never blocks
+	for b.wanted.Load() != 0 && b.mu.TryLock() {
+		if group := b.wanted.Swap(0); group != 0 {
+			b.taken, b.halves[group&1] = b.halves[group&1], b.taken
+			b.seen.Store(b.appended - b.read.Load())
+			b.given <- struct{}{} // never blocks
+		}
+		b.mu.Unlock()
 	}
 }
 

@@ -4,7 +4,11 @@ import (
 	"bytes"
 	"fmt"
 	"runtime"
+	"sync"
+	"sync/atomic"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/pandabeardb/panda/slab"
 	"github.com/pandabeardb/panda/slab/effects/record"
@@ -78,6 +82,51 @@ func TestTurnHandsOver(t *testing.T) {
 	}
 	b.EndTurn()
 	s.Done()
+}
+
+// Each user of a source's lock runs beside a Cut. In virtual time, a Cut that is never woken is reported as a deadlock.
+func TestCutIsWokenByEveryHolderOfTheLock(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		store := newStore(t, 1)
+		s := New(store, Config{Loops: 1})
+		s.Log(func() {})
+		put := &record.Record{Kind: record.KindDelete, Key: []byte("key")}
+		kept := record.Append(nil, put)
+		write := func() { set(t, store.Handle(0), "key", []byte("value"), slab.Spec{}) }
+		for name, use := range map[string]func(){
+			"Append":  write,
+			"Keep":    func() { s.Keep(kept) },
+			"Kept":    func() { s.Kept() },
+			"Put":     func() { s.Put(put) },
+			"Pending": func() { s.Pending() },
+			"a turn": func() {
+				s.Source(0).BeginTurn(true)
+				write()
+				s.Source(0).EndTurn()
+			},
+		} {
+			from := time.Now()
+			for range 300 {
+				var user sync.WaitGroup
+				var began atomic.Bool
+				user.Go(func() {
+					for range 100 {
+						began.Store(true)
+						use()
+					}
+				})
+				for !began.Load() {
+					runtime.Gosched()
+				}
+				s.Cut()
+				s.Done()
+				user.Wait()
+			}
+			if waited := time.Since(from); waited > 0 {
+				t.Errorf("beside %s, Cut has slept for %v", name, waited)
+			}
+		}
+	})
 }
 
 // TestWholeObject checks that a container's effect is logged as the whole container, in parts, if its change is missing

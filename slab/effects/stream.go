@@ -38,7 +38,6 @@ type Stream struct {
 	flushing atomic.Bool // a goroutine of FlushEventually is running
 	cutting  sync.Mutex  // serializes Flush
 	chunks   []record.Chunk
-	wait     *time.Timer // used by Cut
 
 	evictions replicaEvictions
 
@@ -47,7 +46,7 @@ type Stream struct {
 
 // New creates the stream of a store that is not in use yet. The stream records nothing until there is a reader.
 func New(store *slab.Store, c Config) *Stream {
-	s := &Stream{store: store, sources: make([]Source, c.Loops+2), wait: time.NewTimer(takeEvery), packedMost: packedMost}
+	s := &Stream{store: store, sources: make([]Source, c.Loops+2), packedMost: packedMost}
 	s.blocks.loops = c.Loops
 	if s.blocks.memory = c.Memory; c.Memory == nil {
 		s.blocks.memory = func(bytes int, _ bool) []byte { return make([]byte, bytes) }
@@ -130,7 +129,7 @@ func (s *Stream) Append(e slab.Effect) {
 	if b.turn || b.atomic {
 		b.kept = true
 	} else {
-		b.mu.Unlock()
+		b.unlock()
 	}
 }
 
@@ -148,7 +147,7 @@ func (s *Stream) Own(own func(slot uint16) bool) { s.own = own }
 func (s *Stream) Keep(records []byte) {
 	b := &s.sources[len(s.sources)-1]
 	b.mu.Lock()
-	defer b.mu.Unlock()
+	defer b.unlock()
 	h := &b.halves[s.group.Load()&1]
 	for len(records) > 0 {
 		_, _, n := record.Peek(records)
@@ -164,7 +163,7 @@ func (s *Stream) Keep(records []byte) {
 func (s *Stream) Kept() (given, logged int64) {
 	b := &s.sources[len(s.sources)-1]
 	b.mu.Lock()
-	defer b.mu.Unlock()
+	defer b.unlock()
 	return b.appended, b.read.Load()
 }
 
@@ -253,7 +252,7 @@ func (s *Stream) Put(records ...*record.Record) {
 	for _, r := range records {
 		b.appended += int64(h.Put(r))
 	}
-	b.mu.Unlock()
+	b.unlock()
 }
 
 // Pending returns the number of bytes that some reader has yet to consume.
@@ -282,14 +281,14 @@ func (s *Stream) Cut() (record.Group, []record.Chunk) {
 	s.chunks = s.chunks[:0]
 	last := len(s.sources) - 1
 	for i := range last {
-		s.chunks = s.sources[i].take(group, s.wait).AppendChunks(s.chunks)
+		s.chunks = s.sources[i].take(group).AppendChunks(s.chunks)
 	}
 	if list := s.readers.Load(); list != nil && len(s.chunks) > 0 {
 		for _, r := range *list {
 			r.Take(group, s.chunks)
 		}
 	}
-	s.chunks = s.sources[last].take(group, s.wait).AppendChunks(s.chunks)
+	s.chunks = s.sources[last].take(group).AppendChunks(s.chunks)
 	s.given.Store(uint64(group))
 	return group, s.chunks
 }
@@ -327,7 +326,7 @@ func (s *Stream) FlushSoon() bool {
 		if !s.sources[i].mu.TryLock() {
 			return false
 		}
-		s.sources[i].mu.Unlock()
+		s.sources[i].unlock()
 	}
 	s.Cut()
 	s.Done()
