@@ -14,7 +14,8 @@ import (
 // may need a copy only here. INSTANT and LOCK=NONE then still guarantee that writers do not wait for it.
 
 // onlineCopyBytes is the size from which a table is copied online. A smaller copy takes about as long as the last
-// step of an online copy, for which writers wait anyway.
+// step of an online copy, for which writers wait anyway. A change that drops a cascading key may be copied online at any
+// size: see chooseCopy.
 const onlineCopyBytes = 256 << 10
 
 func mustAdmitWriters(q *ast.AlterTable) bool {

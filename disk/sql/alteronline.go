@@ -12,8 +12,9 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/planner"
 )
 
-// An onlineCopy is a copyAlter during which other sessions can write. It copies a snapshot, and then copies each row
-// again that the table's ChangeLog names. Only the last round runs under the exclusive lock.
+// An onlineCopy is a copyAlter during which the table can change: by other sessions' writes, or only by cascades if the
+// statement's lock keeps writers out. It copies a snapshot, and then copies each row again that the table's ChangeLog
+// names. Only the last round runs under the exclusive lock.
 type onlineCopy struct{ *copyAlter }
 
 const (
