@@ -1,13 +1,17 @@
 package link
 
-import "sync/atomic"
+import (
+	"sync/atomic"
+	"time"
+)
 
 // A Call is a request in flight.
 type Call struct {
-	Reply  []byte // complete once the batch is done
-	State  State
-	Batch  *Batch
-	number uint32
+	Reply    []byte // complete once the batch is done
+	State    State
+	Batch    *Batch
+	number   uint32
+	transfer time.Duration // the time that the request may need because of its length
 }
 
 // State is the outcome of a Call.

@@ -17,6 +17,9 @@ const (
 	// answerMax is how long a connection may be silent while a call waits. The peer is then considered dead, if gossip
 	// has not reported that already.
 	answerMax = 5 * time.Second
+	// slowBytesPerSecond is the rate that is assumed for a long request. The peer is silent until it has received and
+	// executed the request, so that time is added to answerMax. Otherwise a long value would be sent again for ever.
+	slowBytesPerSecond = 4 << 20
 
 	dialMax   = time.Second
 	pauseMin  = 20 * time.Millisecond // pause between connection attempts; calls made during the pause fail at once
@@ -49,12 +52,13 @@ type Client struct {
 	chained  bool // the latest chain is intact: all its requests were queued for the current connection
 	out      []byte
 	spare    []byte
-	calls    []*Call     // indexed by call number
-	free     []uint32    // unused call numbers
-	inFlight int         // number of calls
-	since    time.Time   // when inFlight became nonzero
-	timed    bool        // the reply deadline is set
-	polled   *polledConn // replaces conn if the poller owns the connection
+	calls    []*Call       // indexed by call number
+	free     []uint32      // unused call numbers
+	inFlight int           // number of calls
+	since    time.Time     // when inFlight became nonzero
+	transfer time.Duration // the sum of Call.transfer for the calls in flight
+	timed    bool          // the reply deadline is set
+	polled   *polledConn   // replaces conn if the poller owns the connection
 }
 
 // NewClient returns a Client that connects when there is something to send.
@@ -128,17 +132,17 @@ func (c *Client) Send(call *Call, t Target, parts ...[]byte) {
 	if c.inFlight++; c.inFlight == 1 {
 		c.since = time.Now()
 	}
-	c.append(call.number, t, parts)
+	call.transfer = time.Duration(c.append(call.number, t, parts)/slowBytesPerSecond) * time.Second
+	c.transfer += call.transfer
 	c.mu.Unlock()
 }
 
-func (c *Client) append(number uint32, t Target, parts [][]byte) {
+func (c *Client) append(number uint32, t Target, parts [][]byte) (length int) {
 	head := request{call: number, epoch: t.Epoch, stream: t.Stream, slot: t.Slot, protocol: t.Protocol}
-	length := 0
 	for _, p := range parts {
 		length += len(p)
 	}
-	head.length = uint32(min(length, lengthMax+1)) // the other node refuses a longer request; a wrapped length would get past that
+	head.length = uint32(min(length, LengthMax+1)) // the other node refuses a longer request; a wrapped length would get past that
 	if t.Last {
 		head.flags |= flagLast
 	}
@@ -161,6 +165,7 @@ func (c *Client) append(number uint32, t Target, parts [][]byte) {
 	for _, p := range parts {
 		c.out = append(c.out, p...)
 	}
+	return length
 }
 
 // End ends a stream that has no request in flight. The other node sends no reply.
@@ -261,7 +266,7 @@ func (c *Client) begin(conn net.Conn) bool {
 func (c *Client) fail(how State) {
 	c.mu.Lock()
 	calls := c.calls
-	c.calls, c.free, c.inFlight, c.out = nil, nil, 0, nil
+	c.calls, c.free, c.inFlight, c.transfer, c.out = nil, nil, 0, 0, nil
 	c.conn, c.polled, c.down, c.chained = nil, nil, how == Unsent, false
 	c.closed = c.closed || c.dedicated
 	c.mu.Unlock()
@@ -335,13 +340,20 @@ func (c *Client) checkTimeout(conn net.Conn, heard time.Time, err error) error {
 		c.timed = false
 		return conn.SetReadDeadline(time.Time{})
 	}
+	wait := c.nextCheck(heard)
+	if wait <= 0 {
+		return errSilent
+	}
+	return conn.SetReadDeadline(time.Now().Add(wait))
+}
+
+// nextCheck returns the time until the calls in flight must be checked again. It is not positive if their replies are
+// overdue. mu is held.
+func (c *Client) nextCheck(heard time.Time) time.Duration {
 	if c.since.After(heard) {
 		heard = c.since
 	}
-	if time.Since(heard) >= answerMax {
-		return errSilent
-	}
-	return conn.SetReadDeadline(heard.Add(answerMax))
+	return min(answerMax+c.transfer-time.Since(heard), answerMax) // a long call may end sooner
 }
 
 // read reads and dispatches replies.
@@ -426,6 +438,7 @@ func (c *Client) complete(call *Call, flags uint8) {
 	c.calls[call.number] = nil
 	c.free = append(c.free, call.number)
 	c.inFlight--
+	c.transfer -= call.transfer
 	c.mu.Unlock()
 	call.Batch.done()
 }

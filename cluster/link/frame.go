@@ -6,8 +6,8 @@ const (
 	requestHead = 20
 	replyHead   = 12
 
-	// lengthMax is the length of the longest request: memcached's largest item plus its command line.
-	lengthMax = 1<<30 + 1<<16
+	// LengthMax is the length of the longest request: memcached's largest item plus its command line.
+	LengthMax = 1<<30 + 1<<16
 )
 
 // Request flags.

@@ -217,13 +217,10 @@ func (c *Client) servePolled(stop <-chan struct{}, o *polledConn) {
 			c.writeNow()
 		case <-o.late.C:
 			c.mu.Lock()
-			heard := o.heard
-			if c.since.After(heard) {
-				heard = c.since
-			}
-			silent := c.inFlight > 0 && time.Since(heard) >= answerMax
+			wait := c.nextCheck(o.heard)
+			silent := c.inFlight > 0 && wait <= 0
 			if c.timed = c.inFlight > 0; c.timed {
-				o.late.Reset(max(answerMax-time.Since(heard), time.Millisecond))
+				o.late.Reset(max(wait, time.Millisecond))
 			}
 			c.mu.Unlock()
 			if silent {

@@ -155,7 +155,7 @@ func (s *session) authenticate(given []byte) bool {
 
 // begin starts a request. It returns false if the header is invalid.
 func (s *session) begin(r request) bool {
-	if r.length > lengthMax || r.length == 0 && r.flags&flagLast == 0 {
+	if r.length > LengthMax || r.length == 0 && r.flags&flagLast == 0 {
 		return false
 	}
 	s.current, s.flags = s.streams[r.stream], 0
