@@ -19,7 +19,9 @@ const (
 	// queueBytes limits the changes that are queued for the client. The queue holds two seconds of writes at a node's peak
 	// rate.
 	queueBytes = 256 << 20
-	drainEvery = 10 * time.Millisecond
+	// longGroupBytes is the size of one group that may be queued on top of that. It covers Redis's longest value.
+	longGroupBytes = 768 << 20
+	drainEvery     = 10 * time.Millisecond
 	// groupWaitMax limits how long the tables stay locked while the current group of effects closes.
 	groupWaitMax = 100 * time.Millisecond
 	// deliveryWaitMax limits the wait for a closed group to reach the queue. A script or a full disk can delay the group.

@@ -38,7 +38,11 @@ type timedQueue struct {
 	sent   record.Group // this group and those before it are dropped
 }
 
-func newTimedQueue() *timedQueue { return &timedQueue{queue: effects.NewQueue(queueBytes, nil)} }
+func newTimedQueue() *timedQueue {
+	q := &timedQueue{queue: effects.NewQueue(queueBytes, nil)}
+	q.queue.AllowLongGroup(longGroupBytes)
+	return q
+}
 
 // Take implements effects.Reader.
 func (q *timedQueue) Take(group record.Group, chunks []record.Chunk) {

@@ -34,7 +34,7 @@ type follower struct {
 	waiting       [][]byte // frames, in order
 	inFlight      []sentFrame
 	bytes         int // total size of the waiting frames
-	longest       int // bytes of the longest frame so far
+	longest       int // bytes of the longest frame, container or group so far
 	inFlightBytes int
 	probe         lagProbe
 	watermark     followerWatermark
@@ -134,6 +134,11 @@ func (f *follower) enqueue(frame []byte) { f.enqueueAs(f.sender.epoch, frame) }
 
 func (f *follower) enqueueAs(epoch uint64, frame []byte) {
 	if f.failed {
+		return
+	}
+	if len(frame) > link.LengthMax { // the node would close the connection at each attempt
+		f.sender.env.Log.Warn("a change is too long to be sent to a node", "node", f.id, "bytes", len(frame))
+		f.fail()
 		return
 	}
 	finishFrame(frame, epoch)

@@ -27,6 +27,10 @@ const (
 	queueMax     = 64 << 20 // limit on the bytes of changes queued for sender.run; beyond it, followers need a full copy
 	voterTimeout = 5 * time.Second
 
+	// longGroupMax is the size of one group that may be queued on top of queueMax. It covers Redis's longest value, and
+	// with one owner the group's frame stays below link.LengthMax.
+	longGroupMax = 768 << 20
+
 	// silentMax is how long a new owner waits for a silent old owner. It is longer than the old owner's lease. If the
 	// old owner is alive, the new owner waits for livingMax instead, because a timeout loses the old owner's last
 	// changes.
@@ -168,6 +172,7 @@ func New(env Env) *Replicator {
 		}
 	}
 	r.queue = effects.NewQueue(queueMax, r.nudge)
+	r.queue.AllowLongGroup(longGroupMax)
 	r.running.Go(r.sender.run)
 	r.running.Go(r.runAntiEntropy)
 	return r

@@ -211,6 +211,7 @@ func (snd *sender) send(records []byte) {
 		g := snd.routes[slot]
 		for _, f := range g.followers {
 			changed := f.lastChange
+			f.longest = max(f.longest, len(records)) // the follower cannot acknowledge anything until the group is queued
 			if f.addAs(epoch, records[c.from:c.to]); snd.isSyncing(f, uint16(slot)) {
 				f.lastChange = changed // no reply waits for a replica that is still syncing
 			}

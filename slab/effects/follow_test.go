@@ -164,4 +164,21 @@ func TestQueueOverflow(t *testing.T) {
 	if woken != 6 {
 		t.Errorf("woken %d times", woken)
 	}
+
+	q.AllowLongGroup(5000)
+	for range 2 {
+		group(500)
+		group(4000)
+		group(1300)
+		want(500, false)
+		want(4000, false)
+		want(1300, false)
+	}
+	group(4000)
+	group(4000) // only one at a time
+	want(0, true)
+	group(4000)
+	want(4000, false)
+	group(6000)
+	want(0, true)
 }
