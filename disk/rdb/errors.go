@@ -11,7 +11,7 @@ var (
 	ErrSum = errors.New("rdb: CRC error: the checksum does not match")
 	// ErrVersion means that the file, or something in it, has an unknown version.
 	ErrVersion = errors.New("rdb: unknown version")
-	// ErrTooLong means that a string is longer than a Redis client can send.
+	// ErrTooLong means that a string is longer than the store can hold.
 	ErrTooLong = errors.New("rdb: a string is too long")
 	// ErrModule means that a key holds a module value, which is skipped.
 	ErrModule = errors.New("rdb: module values are not supported")

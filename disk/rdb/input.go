@@ -33,7 +33,9 @@ type input struct {
 
 const (
 	inputBytes = 256 << 10
-	maxString  = 512 << 20 // the limit of package object
+	// maxString is the store's longest value. It exceeds the 512 MB of a container's element, because memcache's -I and
+	// proto-max-bulk-len can be raised, and because a stream's listpack adds to its longest entry.
+	maxString = 1 << 30
 )
 
 // The first byte of a length selects its encoding.
@@ -193,14 +195,17 @@ func (in *input) bytes(dst []byte, n uint64) []byte {
 
 func (in *input) packed(dst []byte) []byte {
 	short, long := in.count(), in.count()
-	if long > maxString || long > short*lzfRatioMax {
+	switch {
+	case long > short*lzfRatioMax:
 		in.fail(ErrDamaged)
+	case long > maxString:
+		in.fail(ErrTooLong)
 	}
 	in.blob = in.bytes(in.blob[:0], short)
 	if !in.ok() {
 		return dst
 	}
-	if in.file == nil && long > inputBytes && !memlimit.Fits(int64(long)) { // a client's payload of a few MB can claim 512 MB
+	if in.file == nil && long > inputBytes && !memlimit.Fits(int64(long)) { // a client's payload of a few MB can claim 1 GB
 		in.fail(ErrTooLong)
 		return dst
 	}

@@ -42,6 +42,13 @@ func TestReader(t *testing.T) {
 	}
 }
 
+// Redis writes such an argument if proto-max-bulk-len is raised. The file ends early, to keep the test small.
+func TestArgumentAbove512MB(t *testing.T) {
+	if _, err := NewReader(strings.NewReader("*3\r\n$3\r\nSET\r\n$1\r\na\r\n$600000000\r\nx")).Next(); !errors.Is(err, ErrEnd) {
+		t.Error(err)
+	}
+}
+
 func TestFileThatEndsInATransaction(t *testing.T) {
 	for commands, want := range map[string]error{"multi PING": ErrEnd, "MULTI PING exec PING": io.EOF} {
 		var text []byte

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
@@ -27,10 +28,16 @@ type Reader struct {
 	inTransaction bool
 }
 
-const readerBytes = 256 << 10
+const (
+	readerBytes = 256 << 10
+	// bulkMax replaces proto-max-bulk-len, which may have been raised when the file was written.
+	bulkMax = min(1<<40, math.MaxInt/2)
+)
 
 // NewReader returns a Reader. The input must be positioned at the start of a file, or after the file's dump.
-func NewReader(in io.Reader) *Reader { return &Reader{in: in, buf: make([]byte, 0, readerBytes)} }
+func NewReader(in io.Reader) *Reader {
+	return &Reader{in: in, buf: make([]byte, 0, readerBytes), request: resp.Request{MaxBulk: bulkMax}}
+}
 
 // Next returns the next command, which is valid until the next call. It returns io.EOF at the end of the file.
 func (r *Reader) Next() (args [][]byte, err error) {
