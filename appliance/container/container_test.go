@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"compress/gzip"
 	"encoding/base64"
+	"fmt"
 	"io"
 	"log/slog"
 	"os"
@@ -76,10 +77,10 @@ func TestVariablesAreRefusedByName(t *testing.T) {
 }
 
 // initializeWith initializes a directory, and returns what the scripts print.
-func initializeWith(t *testing.T, dir, version string, scripts map[string]string) (string, error) {
+func initializeWith(t *testing.T, dir, version string, scripts map[string]string, options ...string) (string, error) {
 	var printed strings.Builder
 	e := Entry{Log: slog.New(slog.DiscardHandler), Stdout: &printed}
-	c, exit := mysqld.Read([]string{"--no-defaults", "--datadir=" + dir, "--panda-mysql-version=" + version, "--sql-mode=NO_BACKSLASH_ESCAPES,ANSI_QUOTES"})
+	c, exit := mysqld.Read(append([]string{"--no-defaults", "--datadir=" + dir, "--panda-mysql-version=" + version, "--sql-mode=NO_BACKSLASH_ESCAPES,ANSI_QUOTES"}, options...))
 	if exit != nil {
 		t.Fatal(exit.Stderr)
 	}
@@ -116,6 +117,24 @@ func TestScripts(t *testing.T) {
 		if want := "a`b 2,3,4 o'\\x@%,root@10.%"; err != nil || !strings.Contains(printed, want) {
 			t.Errorf("%s: %v, and %s lacks %s", version, err, printed, want)
 		}
+	}
+}
+
+func TestLimitsForClientsDoNotStopTheInitialization(t *testing.T) {
+	setVariables(t, "MYSQL_ROOT_PASSWORD=x MYSQL_DATABASE=shop MYSQL_ONETIME_PASSWORD=yes")
+	script := map[string]string{"a.sql": "CREATE TABLE t SELECT CONCAT('waits: ', @@rpl_semi_sync_master_enabled) a; SELECT a FROM t"}
+	printed, err := initializeWith(t, t.TempDir(), "8.4", script, "--super-read-only", "--transaction-read-only", "--max-connections=1", "--max-user-connections=1",
+		"--max-join-size=1", "--log-bin", "--plugin-load=semisync_source.so", "--rpl-semi-sync-source-enabled", "--rpl-semi-sync-source-timeout=1")
+	if err != nil || !strings.Contains(printed, "waits: 0") {
+		t.Errorf("%v: %s", err, printed)
+	}
+}
+
+func TestOptionFileMakesOnlyTheServerReadOnly(t *testing.T) {
+	setVariables(t, versionVariable+"=8.4 MYSQL_ROOT_PASSWORD=x")
+	c := prepareWith(t, "[mysqld]\nread_only\nsuper_read_only=ON", "--datadir="+t.TempDir())
+	if !strings.Contains(fmt.Sprint(c.Variables), "super_read_only") {
+		t.Errorf("the server's options are %v", c.Variables)
 	}
 }
 
