@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"path"
 	"slices"
+	"strings"
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/collation"
@@ -99,8 +100,11 @@ func (d *Dir) checkWritable() error {
 
 const tempSuffix = ".new" // the suffix of a file that will replace another file
 
-// writeFile writes and syncs a small file. If that fails, it removes the file.
+// writeFile writes and syncs a small file, which readFile must be able to read. If writing fails, it removes the file.
 func (d *Dir) writeFile(name string, data []byte) error {
+	if err := frm.CheckFileSize(strings.TrimSuffix(name, tempSuffix), data); err != nil {
+		return err
+	}
 	f, err := d.disk.Open(name, dio.Create)
 	if err != nil {
 		return err

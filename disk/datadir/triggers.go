@@ -179,6 +179,10 @@ func (d *Dir) SetTriggers(n Name, triggers []frm.Trigger) error {
 	if err := d.checkWritable(); err != nil {
 		return err
 	}
+	data := frm.AppendCheckedTriggers(nil, triggers)
+	if err := frm.CheckFileSize(n.Path+".TRG", data); err != nil { // before the .TRN files are removed
+		return err
+	}
 	d.triggersMu.Lock()
 	defer d.triggersMu.Unlock()
 	p := probe{dir: d}
@@ -205,7 +209,7 @@ func (d *Dir) SetTriggers(n Name, triggers []frm.Trigger) error {
 		}
 		return errors.Join(d.disk.Remove(n.Path+".TRG"), d.disk.SyncFolder(folder))
 	}
-	err := d.writeAtomically(n.Path+".TRG", frm.AppendCheckedTriggers(nil, triggers))
+	err := d.writeAtomically(n.Path+".TRG", data)
 	var files []string
 	for _, t := range triggers {
 		if file := triggerNameFile(n, t); file != "" && err == nil && d.writeTriggerName(file, n) == nil { // the triggers work without it, and Audit writes it later

@@ -12,6 +12,14 @@ import (
 // fileMax is the size of the largest .frm file: 4,096 columns with their names, values and comments.
 const fileMax = 64 << 20
 
+// CheckFileSize returns ErrFileTooLarge if ReadFile would refuse a file with this content.
+func CheckFileSize(name string, data []byte) error {
+	if len(data) > fileMax {
+		return fmt.Errorf("%s: %w", name, ErrFileTooLarge)
+	}
+	return nil
+}
+
 // ReadFile reads a whole .frm file, or another small file of a database.
 func ReadFile(folder dio.FS, name string) ([]byte, error) {
 	f, err := folder.Open(name, dio.ReadOnly)

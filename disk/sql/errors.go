@@ -67,6 +67,8 @@ func toMySQLError(err error) *errno.Error {
 		return errno.New(errno.GetErrno, disk.IOErrno(err))
 	case disk.IsOutOfDescriptors(err): // with UnknownError, a replica would take its tables for damaged or diverged
 		return &errno.Error{Code: errno.GetErrno, State: errno.State(errno.GetErrno), Text: err.Error()}
+	case errors.Is(err, frm.ErrFileTooLarge):
+		return &errno.Error{Code: errno.FparserTooBigFile, State: errno.State(errno.FparserTooBigFile), Text: err.Error()}
 	case errors.Is(err, frm.ErrRowTooLarge):
 		return errno.New(errno.TooBigRowsize, frm.RowBytesMax)
 	case errors.Is(err, datadir.ErrUndoTooLong):
