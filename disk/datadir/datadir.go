@@ -153,7 +153,7 @@ func Open(path string, o Options) (*Dir, error) {
 func OpenFolder(folder dio.FS, o Options) (*Dir, error) { return open(folder, "", o) }
 
 // open opens a file system. `path` is where its files are locked, or "" if it is not on a disk.
-func open(folder dio.FS, path string, o Options) (*Dir, error) {
+func open(folder dio.FS, path string, o Options) (_ *Dir, err error) {
 	if o.PoolBytes == 0 {
 		o.PoolBytes = defaultPoolBytes
 	}
@@ -201,6 +201,8 @@ func open(folder dio.FS, path string, o Options) (*Dir, error) {
 		if err := d.checkNotLater(); err != nil {
 			return nil, err
 		}
+		server := d.findUnsignedCreator()
+		defer func() { err = attributeFailure(err, server) }()
 	}
 	var shared *innodb.Budget
 	if o.Budget != nil {

@@ -1,11 +1,14 @@
 package datadir
 
 import (
+	"encoding/binary"
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
+	"github.com/pandabeardb/panda/disk/innodb"
 	"github.com/pandabeardb/panda/disk/personality"
 )
 
@@ -33,4 +36,41 @@ func TestLaterServersDirectoryIsNotCalledDamaged(t *testing.T) {
 			t.Errorf("%s: the directory has %v", server, left)
 		}
 	}
+}
+
+// MySQL 5.6 does not sign its redo log, and earlier releases have served its directories.
+func TestMySQL56IsNamedOnlyWhereTheStartFails(t *testing.T) {
+	root := closedDirectory(t)
+	definition, err := os.ReadFile(root + "/s/m.frm")
+	mustSucceed(t, errors.Join(err, os.Mkdir(root+"/mysql", 0o700), os.Remove(filepath.Join(root, InitializeFile))))
+	createdBy := func(version uint32) {
+		binary.LittleEndian.PutUint32(definition[51:], version)
+		mustSucceed(t, os.WriteFile(root+"/mysql/user.frm", definition, 0o600))
+	}
+	want := func(o Options, text, advice string) {
+		t.Helper()
+		if _, err := Open(root, o); err == nil || !strings.Contains(err.Error(), text) || strings.Contains(err.Error(), advice) {
+			t.Errorf("%v; want %q without %q", err, text, advice)
+		}
+	}
+	createdBy(50651)
+	d, err := Open(root, Options{Write: true})
+	mustSucceed(t, err)
+	warnings := ""
+	d.Audit(func(text string) { warnings += text })
+	if mustSucceed(t, d.Close()); !strings.Contains(warnings, "MySQL 5.6") {
+		t.Errorf("the warnings are %q", warnings)
+	}
+	want(Options{Write: true, Personality: personality.MySQL84, RequirePersonality: true}, "written by MySQL 5.6,", "convert")
+
+	mustSucceed(t, os.WriteFile(root+"/ib_logfile0", make([]byte, 1<<20), 0o600))
+	for version, server := range map[uint32]string{50651: "MySQL 5.6", 100148: "MariaDB 10.1"} {
+		createdBy(version)
+		want(Options{Write: true}, "written by "+server+",", "remove")
+	}
+	createdBy(50562)
+	want(Options{Write: true}, "restore a backup", "written by")
+	createdBy(50651)
+	mustSucceed(t, os.WriteFile(filepath.Join(root, innodb.InUseFile), nil, 0o600))
+	want(Options{Write: true}, "restore a backup", "written by")
 }

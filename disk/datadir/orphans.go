@@ -393,6 +393,7 @@ func (d *Dir) Audit(warn func(string)) {
 		p.auditNames(s, warn)
 	}
 	p.auditCopies(schemas, warn)
+	p.auditCreator(warn)
 	if d.EngineStats().Unwritable {
 		warn("InnoDB tables are read-only, because MySQL has left entries in the change buffer; start MySQL, and stop it with innodb_fast_shutdown=0")
 	}
