@@ -1,8 +1,11 @@
 package backup_test
 
 import (
+	"crypto/sha256"
+	"fmt"
 	"os"
 	"os/exec"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -47,6 +50,38 @@ func TestBackupRefusesMissingFiles(t *testing.T) {
 	must(t, os.Truncate(s.at("data/d/i.ibd"), 48<<10))
 	s.start()
 	refuse("d/i.ibd")
+}
+
+// Earlier releases backed up such copies. The original's name and rows are in the backup's redo log.
+func TestRestoreOfBackupWithCopiedTablespace(t *testing.T) {
+	t.Parallel()
+	s := startLogging(t)
+	s.Must("CREATE DATABASE d; CREATE TABLE d.a (n INT PRIMARY KEY); INSERT INTO d.a VALUES (1)")
+	s.Stop()
+	must(t, os.CopyFS(s.at("old"), os.DirFS(s.at("data/d"))))
+	s.start()
+	s.Must("RENAME TABLE d.a TO d.b; INSERT INTO d.b VALUES (2)")
+	s.backUp()
+	s.Must("INSERT INTO d.b VALUES (3)")
+	var copies string
+	for _, table := range []string{"a", "c"} {
+		for _, end := range []string{".frm", ".ibd"} {
+			data, err := os.ReadFile(s.at("old/a" + end))
+			must(t, err, os.WriteFile(s.at("backup/mysql/d/"+table+end), data, 0o600))
+			copies += fmt.Sprintf(`"name": "mysql/d/%s", "size": %d, "sha256": "%x"}, {`, table+end, len(data), sha256.Sum256(data))
+		}
+	}
+	editManifest(t, s.at("backup"), `"name": "mysql/d/b.frm"`, copies+`"name": "mysql/d/b.frm"`)
+	panda(t, 0, "backup", "--verify", s.at("backup"))
+	for want, args := range map[string][]string{"1,2": nil, "1,2,3": {"--until", "end"}} {
+		if out := panda(t, 0, s.restoring(args...)...); !strings.Contains(out, "d/c.ibd is a copy") || strings.Contains(out, "d/b.ibd is a copy") {
+			t.Errorf("the restore does not name the copies: %s", out)
+		}
+		const rowsOf = "SELECT GROUP_CONCAT(n ORDER BY n) FROM d."
+		if got := s.restored(rowsOf+"a", rowsOf+"b", rowsOf+"c"); !slices.Equal(got, []string{"1", want, "1"}) {
+			t.Errorf("%v: the tables have %q", args, got)
+		}
+	}
 }
 
 func TestArchiveRefusesACopyOfItsData(t *testing.T) {

@@ -238,19 +238,32 @@ func (r *restorer) restoreTables(b *Backup, s *ShardTables) error {
 		return err
 	}
 	r.progress.begin("recovering tables", 0)
+	if err := r.recoverTables(dir); err != nil {
+		return fmt.Errorf("recovering the tables: %w", err)
+	}
+	return nil
+}
+
+func (r *restorer) recoverTables(dir string) error {
 	folder, err := dio.Folder(dir)
 	if err == nil { // the copy of a replica becomes an ordinary directory
 		err = replicated.Disown(folder, sql.SharedStateFile)
 	}
 	if err != nil {
-		return fmt.Errorf("recovering the tables: %w", err)
+		return err
 	}
-	d, err := datadir.Open(dir, datadir.Options{Write: true, RollBackPrepared: true}) // the binary log has those that were committed later
-	if err != nil {
-		return fmt.Errorf("recovering the tables: %w", err)
+	copies, err := datadir.WithoutCopies(folder, func() error { // earlier releases backed up such copies
+		d, err := datadir.Open(dir, datadir.Options{Write: true, RollBackPrepared: true}) // the binary log has those that were committed later
+		if err != nil {
+			return err
+		}
+		checkMyISAM(d)
+		return d.Close()
+	})
+	for _, file := range copies {
+		r.warn("WARNING: " + file + " is a copy of another .ibd file. Until you move it out of the data directory, backups fail, and the server does not start after a crash")
 	}
-	checkMyISAM(d)
-	return d.Close()
+	return err
 }
 
 // checkMyISAM opens each MyISAM table. If a table was in use during the backup, opening it triggers a check and marks

@@ -10,6 +10,8 @@ import (
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/collation"
+	"github.com/pandabeardb/panda/disk/dio"
+	"github.com/pandabeardb/panda/disk/innodb"
 	"github.com/pandabeardb/panda/disk/innodb/tablespace"
 )
 
@@ -65,4 +67,10 @@ func (p *probe) auditCopies(schemas []Name, warn func(string)) {
 			return
 		}
 	}
+}
+
+// WithoutCopies lets `run` recover a restored snapshot in which some .ibd files are copies of others, and returns those
+// files. See innodb.WithoutCopies.
+func WithoutCopies(folder dio.FS, run func() error) (copies []string, err error) {
+	return innodb.WithoutCopies(folder, run)
 }

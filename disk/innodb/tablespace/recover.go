@@ -25,7 +25,8 @@ type recovery struct {
 	doublewrite uint32
 	checkpoint  uint64 // the log has all changes after this LSN
 	pages       map[filePlace]*recoveredPage
-	skipped     []uint32 // the spaces that have records and no file
+	skipped     []uint32          // the spaces that have records and no file
+	duplicates  map[string]uint32 // see FindDuplicates; nil: a duplicate is an error
 }
 
 type filePlace struct {
@@ -260,13 +261,26 @@ func (r *recovery) space(id uint32) (*Files, error) {
 			if err != nil {
 				return nil, errors.Join(err, j.Close())
 			}
-			if other := r.names[id]; other != "" {
-				return nil, errors.Join(fmt.Errorf("%s and %s: %w", other, name, ErrDuplicateSpaceID), j.Close())
+			if err := r.addSpace(id, name, j); err != nil {
+				return nil, err
 			}
-			r.spaces[id], r.names[id] = j, name
 		}
 	}
 	return r.spaces[id], nil
+}
+
+// addSpace takes ownership of a table's open file.
+func (r *recovery) addSpace(id uint32, name string, j *Files) error {
+	other := r.names[id]
+	switch {
+	case other == "":
+		r.spaces[id], r.names[id] = j, name
+		return nil
+	case r.duplicates == nil:
+		return errors.Join(fmt.Errorf("%s and %s: %w", other, name, ErrDuplicateSpaceID), j.Close())
+	}
+	r.duplicates[other], r.duplicates[name] = id, id
+	return j.Close()
 }
 
 // write writes all pages.
@@ -285,8 +299,17 @@ func (r *recovery) write() error {
 }
 
 // FileNames returns the names of the tables' files by tablespace ID.
-func FileNames(folder dio.FS) (map[uint32]string, error) {
-	r := recovery{folder: folder, names: map[uint32]string{}, spaces: map[uint32]*Files{0: nil}}
+func FileNames(folder dio.FS) (map[uint32]string, error) { return scanFiles(folder, nil) }
+
+// FindDuplicates returns the tables' files that share a tablespace ID with another, each with that ID.
+func FindDuplicates(folder dio.FS) (map[string]uint32, error) {
+	duplicates := map[string]uint32{}
+	_, err := scanFiles(folder, duplicates)
+	return duplicates, err
+}
+
+func scanFiles(folder dio.FS, duplicates map[string]uint32) (map[uint32]string, error) {
+	r := recovery{folder: folder, names: map[uint32]string{}, spaces: map[uint32]*Files{0: nil}, duplicates: duplicates}
 	_, err := r.space(page.None) // scans all files
 	for id, files := range r.spaces {
 		if id != 0 {
