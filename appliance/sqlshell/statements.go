@@ -113,11 +113,17 @@ func cutWord(text string) (word, rest string) {
 	return text, ""
 }
 
-// readDelimiter returns the delimiter that the argument of DELIMITER names. It may be quoted.
+// readDelimiter returns the delimiter that the argument of DELIMITER names. It may be quoted, and may then have spaces.
 func readDelimiter(argument string) string {
 	word, _ := cutWord(argument)
-	if last := len(word) - 1; last > 1 && word[0] == word[last] && strings.ContainsAny(word[:1], "'\"`") {
+	if word == "" || !strings.ContainsAny(word[:1], "'\"`") {
+		return word
+	}
+	if last := len(word) - 1; last > 1 && word[0] == word[last] {
 		return word[1:last]
+	}
+	if quoted, _, isClosed := strings.Cut(argument[1:], word[:1]); isClosed && quoted != "" {
+		return quoted
 	}
 	return word
 }

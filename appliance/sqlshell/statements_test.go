@@ -10,6 +10,7 @@ import (
 func TestFormsOfDelimiter(t *testing.T) {
 	for line, want := range map[string]string{
 		"DELIMITER //": "//", "DELIMITER\t//": "//", "delimiter \t $$\t-- why": "$$", `DELIMITER "$$"`: "$$", "DELIMITER ';;' ": ";;", `DELIMITER ''`: "''",
+		`DELIMITER 'end here'`: "end here", "DELIMITER `a\tb` -- `why`": "a\tb", `DELIMITER "a b`: `"a`,
 	} {
 		shell := New(nil, io.Discard, "table")
 		if done, err := shell.order(line + "\n"); !done || err != nil || shell.parts.delimiter != want {
