@@ -139,7 +139,9 @@ func (c *Client) writeNow() {
 		}
 		done += n
 	}
-	if c.out = c.out[:copy(c.out, c.out[done:])]; len(c.out) == 0 && cap(c.out) > outKept {
+	if rest := c.out[done:]; len(rest) > outKept { // too long to move after each write
+		c.out = rest
+	} else if c.out = c.out[:copy(c.out, rest)]; len(c.out) == 0 && cap(c.out) > outKept {
 		c.out = nil
 	}
 	if done > 0 && !c.timed {
