@@ -128,8 +128,8 @@ func (p *process) kill() {
 	p.host.disk = p.host.disk.Crash(diotest.Tear{Sector: 512, Keep: func(int, int, int) bool { return true }, Sizes: true, Names: 1})
 	p.unnoticed.begin(p.sim.duration(2 * time.Second))
 	p.sim.closing.Go(func() {
+		p.serving.Wait() // a parked session may still resume once
 		p.Close()
-		p.serving.Wait()
 		if p.keyspace != nil {
 			p.keyspace.Close()
 		}
