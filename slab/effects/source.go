@@ -103,7 +103,8 @@ func (b *Source) take(group record.Group) *Batch {
 }
 
 // handOver passes the closed group to a waiting call of `take`. It does nothing if another goroutine holds the lock or is
-// about to get it, because that goroutine looks at Source.wanted after it has unlocked.
+// about to get it, because that goroutine looks at Source.wanted after it has unlocked. Mutex.TryLock begins with a
+// plain read, so the atomic load must come first: on arm64 that read could otherwise overtake the store in `take`.
 func (b *Source) handOver() {
 	for b.wanted.Load() != 0 && b.mu.TryLock() {
 		if group := b.wanted.Swap(0); group != 0 {
