@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 	"syscall"
+	"time"
 )
 
 // A process that is started by -d or for an upgrade exchanges these lines with its waiting parent:
@@ -22,6 +23,7 @@ import (
 //	memory items              the same for the memory of a plain cache
 //	                 go
 //	warning "text"            for the user of panda upgrade
+//	loading                   the child is still loading its keys; every release restarts its timeout at any line
 //	ready                     all addresses are bound, but no client is served yet
 //	                 go
 //	serving                   clients are served
@@ -35,6 +37,7 @@ const (
 	sayWarning    = "warning"
 	sayMemory     = "memory"
 	sayItems      = "items" // follows sayMemory: use slab.Handover instead of a memory file
+	sayLoading    = "loading"
 	sayReady      = "ready"
 	sayServing    = "serving"
 	sayFailed     = "failed"
@@ -80,6 +83,17 @@ func (p *parent) inUpgrade() bool { return p != nil && p.upgrade }
 func (p *parent) say(word string) {
 	if p != nil {
 		io.WriteString(p.conn, word+"\n")
+	}
+}
+
+// newLoadingReporter returns a function that sends sayLoading, at most once per recoveryProgressEvery.
+func (p *parent) newLoadingReporter() func() {
+	var said time.Time
+	return func() {
+		if time.Since(said) >= recoveryProgressEvery {
+			said = time.Now()
+			p.say(sayLoading)
+		}
 	}
 }
 

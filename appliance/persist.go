@@ -50,7 +50,7 @@ func (n *Node) openKeyspace() error {
 		Disk: disk, Mode: persistModes[p.Mode], Fsync: persistFsyncs[p.Fsync], Loops: n.config.Loops, Effects: n.effects,
 		SnapshotBytes: p.SnapshotBytes, SnapshotEvery: p.SnapshotEvery,
 		Passed:   n.passed,
-		Progress: recoveryProgress(n.log),
+		Progress: recoveryProgress(n.log, n.config.Loading),
 		Note:     n.persistNote,
 
 		PostponeEvictions: true,
@@ -192,10 +192,13 @@ func (n *Node) reopenStore() error {
 	return n.openTier()
 }
 
-// recoveryProgress returns a function that logs the progress of recovery.
-func recoveryProgress(log *slog.Logger) func(done, total int64) {
+// recoveryProgress returns a function that logs the progress of recovery. It also calls `loading`, which may be nil.
+func recoveryProgress(log *slog.Logger, loading func()) func(done, total int64) {
 	said := time.Now()
 	return func(done, total int64) {
+		if loading != nil {
+			loading()
+		}
 		if time.Since(said) >= recoveryProgressEvery {
 			said = time.Now()
 			log.Info("[persist] recovering", "bytes", done, "of", total, "percent", 100*done/max(total, 1))

@@ -142,7 +142,9 @@ func (p *redisPart) loadFile(name string) error {
 	defer end()
 	show := func(read int64) {
 		p.percent.store(read, info.Size())
-		notify(read)
+		if notify(read); p.config.Loading != nil {
+			p.config.Loading()
+		}
 	}
 	head := make([]byte, 16)
 	m, _ := f.ReadAt(head, 0)

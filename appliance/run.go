@@ -116,6 +116,9 @@ func (p *process) start() (code int, err error) {
 	if p.launch.parent.inUpgrade() || p.launch.restarted {
 		c.MySQL.InitFileFailed = p.warnOfInitFile
 	}
+	if p.launch.parent.inUpgrade() {
+		c.Loading = p.launch.parent.newLoadingReporter()
+	}
 	p.node, err = startNode(*c, p.log, level, p.launch)
 	if err != nil {
 		return startCode(err), err

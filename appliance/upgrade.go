@@ -42,7 +42,7 @@ import (
 
 const (
 	// successorTimeout is how long a successor may take to send its next line. It may need to resolve names, or to take
-	// over a memory file of many gigabytes.
+	// over a memory file of many gigabytes. Loading the keys may take longer, so the successor sends sayLoading meanwhile.
 	successorTimeout = 2 * time.Minute
 
 	// putBackTimeout is how long a failed successor may take to save the memory that it took over. Several gigabytes

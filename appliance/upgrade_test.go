@@ -662,3 +662,23 @@ func TestNodesInTheKernelsList(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+// TestSuccessorReportsThatItIsLoading checks for the lines that keep the old process from giving up on a long recovery.
+func TestSuccessorReportsThatItIsLoading(t *testing.T) {
+	data := []string{"--persist", "snapshot", "--data", t.TempDir()}
+	r, _, address := startNodeProcess(t, data...)
+	if got := talk("tcp", address, "set kept 7 0 4\r\nhere"); got != "STORED\r\n" {
+		t.Fatal(got)
+	}
+	endProcess(t, r.Process.Pid)
+	s := successorOf(t, new(process), program(t, "panda"), append([]string{"serve", "--port", "-1", "--admin", "127.0.0.1:0"}, data...)...)
+	go s.child.read(s.lines)
+	for line := <-s.lines; line != sayLoading; line = <-s.lines {
+		if line == "" || line == sayReady {
+			t.Fatalf("the successor has not reported any progress before %q", line)
+		}
+		if line == sayMemory {
+			s.child.say(sayGo)
+		}
+	}
+}

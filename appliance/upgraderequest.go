@@ -72,6 +72,7 @@ func RequestUpgrade(pid int, o UpgradeOptions, step func(text string)) (int, err
 			}
 			return r.PID, nil
 		}
+		conn.SetDeadline(time.Time{}) // saving and loading the keys may take any time, and the node times its successor
 		step(r.Step)
 	}
 }

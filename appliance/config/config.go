@@ -63,6 +63,7 @@ type Config struct {
 
 	Inherited [2]*os.File // in an upgrade, the previous process's memory (see slab.Handover); nil: none
 	KeepItems bool        // in an upgrade, fail instead of starting without the items
+	Loading   func()      // in an upgrade, called whenever loading the keys makes progress; may be nil
 	Redis     Redis
 	MySQL     MySQL
 	Cluster   Cluster
