@@ -108,14 +108,12 @@ func (p *process) rehearse() error {
 	}
 	c, quiet := p.config, slog.New(slog.DiscardHandler)
 	c.Cluster.Listen, c.Cluster.SentinelListen, c.Cluster.MySQLHealthListen, c.MySQL.DataDir = "", "", "", ""
-	ctx, cancel := context.WithTimeout(context.Background(), startTimeout)
-	defer cancel()
-	node, err := newNode(ctx, c, quiet, nil, sockets)
+	node, err := newNode(context.Background(), c, quiet, nil, sockets)
 	sockets.closeRest(quiet)
 	if err != nil {
 		return err
 	}
-	return node.Stop(ctx)
+	return node.Stop(context.Background()) // the node has no clients to wait for
 }
 
 // offerMemory returns the memory files for the successor of a plain cache. It returns nil if the system has no memory

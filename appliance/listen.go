@@ -10,10 +10,14 @@ import (
 	"strconv"
 	"strings"
 	"syscall"
+	"time"
 
 	"github.com/pandabeardb/panda/appliance/config"
 	"github.com/pandabeardb/panda/netio"
 )
+
+// resolveTimeout limits the lookup of a listener's host name. It does not include the recovery that precedes the lookup.
+const resolveTimeout = 10 * time.Second
 
 // listen binds every configured address. Errors use memcached's wording.
 func (n *Node) listen(ctx context.Context) error {
@@ -118,6 +122,8 @@ func resolve(ctx context.Context, host string) ([]string, error) {
 	if ip := net.ParseIP(host); ip != nil {
 		return []string{host}, nil
 	}
+	ctx, cancel := context.WithTimeout(ctx, resolveTimeout)
+	defer cancel()
 	hosts, err := net.DefaultResolver.LookupHost(ctx, host)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrResolve, err)

@@ -21,14 +21,9 @@ import (
 	"github.com/pandabeardb/panda/internal/memlimit"
 )
 
-const (
-	// startTimeout limits the time for resolving the host names of -l.
-	startTimeout = 10 * time.Second
-
-	// stopTimeout is how long a shutdown waits for clients to read their replies. Init scripts wait longer than that
-	// before they kill the process.
-	stopTimeout = 3 * time.Second
-)
+// stopTimeout is how long a shutdown waits for clients to read their replies. Init scripts wait longer than that before
+// they kill the process.
+const stopTimeout = 3 * time.Second
 
 // Run serves until a signal or the shutdown command ends it, and returns the
 // exit code.
@@ -238,10 +233,8 @@ func startNode(c config.Config, log *slog.Logger, level *slog.LevelVar, l *launc
 	if err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), startTimeout)
-	defer cancel()
 	newMySQL := takeNewMySQL(&c, l)
-	node, err := newNode(ctx, c, log, level, l.sockets)
+	node, err := newNode(context.Background(), c, log, level, l.sockets)
 	if err != nil {
 		return nil, err
 	}

@@ -2,6 +2,7 @@ package appliance
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -13,10 +14,13 @@ import (
 	"runtime"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/pandabeardb/panda/appliance/config"
+	"github.com/pandabeardb/panda/internal/testenv"
 )
 
 func TestLogShowsWhatVerbosityAsksFor(t *testing.T) {
@@ -196,6 +200,35 @@ func TestFailureAfterBindingCleansUp(t *testing.T) {
 	}
 	if _, err := os.Lstat(socket); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("the unix socket was left behind: %v", err)
+	}
+}
+
+// A slowRecovery is a log that makes the recovery of the keys take longer than a lookup may.
+type slowRecovery struct{}
+
+func (slowRecovery) Write(line []byte) (int, error) {
+	if bytes.Contains(line, []byte("recovered the keyspace")) {
+		<-time.After(resolveTimeout + time.Second) // real time, because the node has real sockets
+	}
+	return len(line), nil
+}
+
+func TestNamesAreResolvedAfterALongRecovery(t *testing.T) {
+	testenv.LongOnly(t)
+	var asked atomic.Bool
+	defer func(r *net.Resolver) { net.DefaultResolver = r }(net.DefaultResolver)
+	net.DefaultResolver = &net.Resolver{PreferGo: true, Dial: func(ctx context.Context, _, _ string) (net.Conn, error) {
+		asked.CompareAndSwap(false, ctx.Err() == nil)
+		return nil, syscall.ECONNREFUSED
+	}}
+	c, exit := config.Memcached("memcached", []string{"-l", "cache.example"})
+	if exit != nil {
+		t.Fatal(exit)
+	}
+	c.Persist.Mode, c.Persist.Folder = "snapshot", t.TempDir()
+	log, level := newLog(slowRecovery{}, "text", slog.LevelInfo)
+	if _, err := startNode(c, log, level, &launch{}); !errors.Is(err, ErrResolve) || !asked.Load() {
+		t.Errorf("the name server was asked in time: %v; the start ended with %v", asked.Load(), err)
 	}
 }
 
