@@ -27,8 +27,9 @@ const (
 	retryInterval = time.Second
 
 	// inflightMessages and inflightBytes limit what a leader sends to a follower without an acknowledgement.
+	// Heartbeats wait behind these bytes, and must return within leaseDuration: four followers share 100 Mbit/s in 0.7 s.
 	inflightMessages = 256
-	inflightBytes    = 8 << 20
+	inflightBytes    = 2 << 20
 )
 
 // An environment holds a core's external dependencies.

@@ -11,6 +11,7 @@ import (
 	"net"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"testing/synctest"
@@ -112,8 +113,24 @@ type rig struct {
 	target []route.NodeID
 	hints  HintLimits
 
+	bytesPerSecond atomic.Int64 // the speed of each connection; 0: unlimited
+
 	mu    sync.Mutex
 	nodes map[route.NodeID]*rigNode
+}
+
+// A slowConn receives at the rig's speed.
+type slowConn struct {
+	net.Conn
+	rig *rig
+}
+
+func (c slowConn) Read(p []byte) (int, error) {
+	n, err := c.Conn.Read(p)
+	if speed := c.rig.bytesPerSecond.Load(); speed > 0 {
+		pass(time.Duration(int64(n) * int64(time.Second) / speed))
+	}
+	return n, err
 }
 
 type rigNode struct {
@@ -160,7 +177,7 @@ func (r *rig) start(ids ...route.NodeID) {
 				return nil, syscall.ECONNREFUSED
 			}
 			near, far := net.Pipe()
-			go r.nodes[to].host.Serve(id, service, far)
+			go r.nodes[to].host.Serve(id, service, slowConn{far, r})
 			return near, nil
 		}})
 		var err error
@@ -531,5 +548,30 @@ func TestCopyAheadOfAnUncommittedEntryIsNoFork(t *testing.T) {
 		r.nodes[1].machine = &listMachine{usable: true, data: data, copied: data.Index}
 		r.start(1)
 		r.awaitSettled()
+	})
+}
+
+// TestLeaseIsRenewedDuringALargeProposal gives each follower its share of 100 Mbit/s in a group of five. The heartbeats
+// wait behind the proposal's pieces.
+func TestLeaseIsRenewedDuringALargeProposal(t *testing.T) {
+	withGroup(t, defaultHints(), func(r *rig) {
+		const speed, size = 100e6 / 8 / 4, 20 << 20
+		r.bytesPerSecond.Store(speed)
+		leader := r.leader()
+		term, committed := leader.Status().Term, make(chan error, 1)
+		go func() {
+			_, err := leader.Propose(term, make([]byte, size))
+			committed <- err
+		}()
+		for ; len(committed) == 0; pass(tickInterval) {
+			began := time.Now()
+			if err := leader.Confirm(r.Context(), term); err != nil || time.Since(began) > 2*leaseDuration {
+				r.Errorf("a reader has waited for %v: %v", time.Since(began), err)
+			}
+		}
+		if err := <-committed; err != nil {
+			r.Error(err)
+		}
+		r.bytesPerSecond.Store(0)
 	})
 }

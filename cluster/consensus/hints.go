@@ -16,6 +16,9 @@ const (
 	defaultHintBytes  = 1 << 30
 	defaultHintPace   = 32 << 20 // bytes per second
 
+	// burstBytes is the capacity of a pacer's bucket. It exceeds what defaultHintPace adds in a tick.
+	burstBytes = 8 << 20
+
 	// hintGrace is how long entries are kept even if the log exceeds its limits, so that a live follower can receive
 	// them.
 	hintGrace = 10 * time.Second
@@ -56,7 +59,7 @@ type pacer struct {
 	heldBytes int64
 }
 
-func (p *pacer) credit(bytes int64) { p.tokens = min(p.tokens+bytes, inflightBytes) }
+func (p *pacer) credit(bytes int64) { p.tokens = min(p.tokens+bytes, burstBytes) }
 
 func (c *core) refillPacers(elapsed time.Duration) {
 	pace := cmp.Or(c.hints().BytesPerSecond, defaultHintPace)
@@ -67,7 +70,7 @@ func (c *core) refillPacers(elapsed time.Duration) {
 
 // sendAppend sends an append to a follower as soon as the follower's rate limit allows. Appends stay in order.
 func (c *core) sendAppend(p *peer, r *pb.Message) {
-	if len(p.held) > 2*inflightMessages || p.heldBytes > 2*inflightBytes {
+	if len(p.held) > 2*inflightMessages || p.heldBytes > 2*burstBytes {
 		return // a repeated probe; Raft recovers if it is dropped
 	}
 	p.held, p.heldBytes = append(p.held, r), p.heldBytes+entryBytes(r.GetEntries())
