@@ -18,8 +18,11 @@ import (
 // will survive even if that owner also fails.
 
 const (
-	reconcileTimeout = time.Second // timeout for a reply; the voters decide whether a silent node is dead
-	reconcileRetry   = 5 * time.Millisecond
+	// reconcileTimeout limits the first attempt; the voters decide whether a silent node is dead. The limit doubles after
+	// each timeout, because a slow link or disk would otherwise fail every attempt.
+	reconcileTimeout    = time.Second
+	reconcileTimeoutMax = 16 * time.Second
+	reconcileRetry      = 5 * time.Millisecond
 )
 
 // failOver makes this node serve slots whose owner is dead. At level quorum their replicas are reconciled first. mu is
@@ -72,13 +75,16 @@ func (o *ownership) mayBeLeased(s *topology.State, slot uint16, now time.Time) b
 func (r *Replicator) reconcileAll() {
 	ctx, cancel := r.stopContext()
 	defer cancel()
-	for {
+	for timeout := reconcileTimeout; ; {
 		s, slots, more := r.ownership.nextReconcile(ctx)
 		if !more {
 			return
 		}
-		if err := r.reconcile(ctx, s, &slots); err != nil {
+		if err := r.reconcileWithin(ctx, s, &slots, timeout); err != nil {
 			r.env.Log.Debug("the replicas of a dead node's slots are not reconciled yet", "error", err)
+			if errors.Is(err, context.DeadlineExceeded) {
+				timeout = min(2*timeout, reconcileTimeoutMax)
+			}
 		} else {
 			opened := r.ownership.openReconciled(s, &slots)
 			if r.wakeAll(); opened {
@@ -122,10 +128,26 @@ func (o *ownership) openReconciled(s *topology.State, slots *slotSet) bool {
 	return true
 }
 
+// reconcileWithin makes one attempt. It gives up early if the table changes, because the attempt may be waiting for a
+// replica that the voters have dropped.
+func (r *Replicator) reconcileWithin(ctx context.Context, s *topology.State, slots *slotSet, timeout time.Duration) error {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	go func() {
+		defer cancel()
+		for r.ownership.latestState().Table == s.Table {
+			select {
+			case <-ctx.Done():
+				return
+			case <-time.After(reconcileTimeout):
+			}
+		}
+	}()
+	return r.reconcile(ctx, s, slots)
+}
+
 // reconcile makes the in-sync replicas of slots equal to the most advanced one.
 func (r *Replicator) reconcile(ctx context.Context, s *topology.State, slots *slotSet) error {
-	ctx, cancel := context.WithTimeout(ctx, reconcileTimeout)
-	defer cancel()
 	number := r.newRound(s)
 	ask := r.appendRound(binary.LittleEndian.AppendUint64(newFrame(frameQuery), s.Table.Epoch), number, slots)
 	r.applyMu.Lock() // this node, too, rejects the dead owner's changes from now on

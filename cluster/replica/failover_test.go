@@ -42,7 +42,8 @@ type node struct {
 	end     context.CancelFunc
 	serving sync.WaitGroup // the goroutines that serve connections
 
-	isDeaf atomic.Bool // the node's input is delayed
+	isDeaf    atomic.Bool  // the node's input is delayed
+	readDelay atomic.Int64 // the time that each read takes
 }
 
 // newNodes returns three nodes that all replicate one slot, the slot of the key "a". Node 1 owns that slot.
@@ -171,6 +172,9 @@ func (n *node) serve(c net.Conn) {
 		size, err := c.Read(buf)
 		if err != nil {
 			return
+		}
+		if delay := n.readDelay.Load(); delay > 0 {
+			<-time.After(time.Duration(delay)) // virtual time
 		}
 		for n.isDeaf.Load() {
 			<-time.After(10 * time.Millisecond) // virtual time
@@ -518,4 +522,13 @@ func TestRestartedOwnerWithOutdatedStateWaits(t *testing.T) {
 			t.Errorf("quorum %v: the registered process does not serve its slot", quorum)
 		}
 	}
+}
+
+// TestFailoverOverASlowLink checks that a reconciliation ends although it needs more time than its first attempt has.
+func TestFailoverOverASlowLink(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		all := newNodes(t)
+		all.list[3].readDelay.Store(int64(3 * reconcileTimeout))
+		all.ownerDies()
+	})
 }
