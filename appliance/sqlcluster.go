@@ -70,12 +70,12 @@ func (n *Node) closeMySQL() error {
 	return cmp.Or(n.mysql.Close(), n.shards.Close())
 }
 
-// keyCheckTimeout limits the time for comparing a node's keys, which are in memory.
+// keyCheckTimeout limits the time for comparing a node's keys, in addition to the time for scanning them.
 const keyCheckTimeout = 2 * time.Minute
 
 // compareReplicas is a node's part of `panda cluster slots --check`.
 func (n *Node) compareReplicas(ctx context.Context) (any, error) {
-	keys, cancel := context.WithTimeout(ctx, keyCheckTimeout)
+	keys, cancel := context.WithTimeout(ctx, keyCheckTimeout+2*n.replica.ScanTime())
 	defer cancel()
 	slots, err := n.replica.Check(keys)
 	if err != nil {

@@ -32,6 +32,10 @@ const (
 	expiryMargin     = 30 * time.Second // items that expire within this time are skipped, because one node may have removed them
 	checksumBytes    = 24               // bytes per slot in a reply: the slot's sequence and checksum
 	oldFlashBytesMin = 64               // the shortest value that 1.0.0-rc1 moves to flash
+
+	// checkPerItem extends checkMax and expiryMargin. It covers the owner's scan with its pauses, and the scans of the
+	// replicas, which follow one another.
+	checkPerItem = 10 * time.Microsecond
 )
 
 // A checksummer computes the checksums of some slots incrementally.
@@ -185,6 +189,11 @@ func (c *compared) ignoreMoved(t *route.Table, self route.NodeID) {
 	}
 }
 
+// ScanTime returns the time that a comparison may need because of the number of keys. Check makes up to two comparisons.
+func (r *Replicator) ScanTime() time.Duration {
+	return time.Duration(r.env.Store.Stats().Items) * checkPerItem
+}
+
 // compare compares the checksums of the given slots with each replica's.
 func (r *Replicator) compare(ctx context.Context, which map[route.NodeID]*slotSet) (c compared, err error) {
 	c.Evicting, c.differ = []route.NodeID{}, map[route.NodeID]*slotSet{}
@@ -197,7 +206,8 @@ func (r *Replicator) compare(ctx context.Context, which map[route.NodeID]*slotSe
 	if all == (slotSet{}) {
 		return c, nil
 	}
-	until := time.Now().Add(expiryMargin).UnixMilli()
+	scanTime := r.ScanTime()
+	until := time.Now().Add(expiryMargin + scanTime).UnixMilli()
 	r.env.Stream.Flush()
 	own := r.newChecksummer(&all, until)
 	for !own.walk(r.env.Store.Handle(0)) {
@@ -208,7 +218,7 @@ func (r *Replicator) compare(ctx context.Context, which map[route.NodeID]*slotSe
 	}
 	r.env.Stream.Flush()
 	now := r.env.Store.Sequences()
-	ctx, cancel := context.WithTimeout(ctx, checkMax)
+	ctx, cancel := context.WithTimeout(ctx, checkMax+scanTime)
 	defer cancel()
 	for id, slots := range which {
 		request := appendSet(binary.LittleEndian.AppendUint64(nil, uint64(until)), slots)

@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"log/slog"
 	"net"
+	"strconv"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -530,5 +531,29 @@ func TestFailoverOverASlowLink(t *testing.T) {
 		all := newNodes(t)
 		all.list[3].readDelay.Store(int64(3 * reconcileTimeout))
 		all.ownerDies()
+	})
+}
+
+// TestComparisonWaitsLongerForManyKeys checks that a replica's time for its checksums grows with the number of keys.
+func TestComparisonWaitsLongerForManyKeys(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const keys = 10_000
+		all := newNodes(t)
+		for _, n := range all.list {
+			var b []byte
+			for i := range keys {
+				b = append(b, set(n.store, uint64(i+1), "{a}"+strconv.Itoa(i), "")...)
+			}
+			if got := play(n.Replicator, frameOf(frameRecords, 1, b), 1<<20); got != replyApplied {
+				t.Fatal(got)
+			}
+		}
+		all.ownerDies()
+		<-time.After(checkAgain / 2) // virtual time, in which the replica learns the new owner's sequence
+		all.list[3].isDeaf.Store(true)
+		time.AfterFunc(checkMax+keys*checkPerItem/2, func() { all.list[3].isDeaf.Store(false) })
+		if c, err := all.list[2].Check(t.Context()); err != nil || c.Equal != 1 {
+			t.Errorf("%+v, %v", c, err)
+		}
 	})
 }
