@@ -117,7 +117,7 @@ ALONE = ^Test(CacheBesideFixed|LargeValueAmongHotItems|ShiftingSizes|FewEvictabl
 	Crashes|RecoverSmallBeforeLarge|RecoveredIndexFits|Workloads|ServerRecovers|PlansLoseNothing|GrowthMovesTheLeast|$\
 	DiskFails|MoreChangesThanPool|ReadWhileLargeCommitIsWritten|ForgottenReader|LogIsShort|$\
 	FlushDuringDump|DumpsArePointInTimeSnapshots|Random|RandomBarriers|HotKeysZipf|ScriptLimits|Patterns|$\
-	HashOfExpiredFieldsIsMissing|ExpiredFieldsAreRemovedInTheBackground|$\
+	HashOfExpiredFieldsIsMissing|ExpiredFieldsAreRemovedInTheBackground|DeadKeysAreMissingKeys|SizesNearLimits|$\
 	RandomLua|RandomLuaSyntax|RandomArguments|FlushedDatabaseFreesMemoryAtOnce|FreedMemoryServesOtherSizes|ScriptAllocations)$$
 
 race race-build: export CGO_ENABLED = 1
