@@ -32,6 +32,9 @@ type UpgradeOptions struct {
 	MySQLUser, MySQLPassword string
 }
 
+// firstStepTimeout is how long a node may take to begin an upgrade. It first finishes an upgrade that SIGUSR2 has started.
+const firstStepTimeout = 5 * time.Minute
+
 // RequestUpgrade asks the node in process pid to hand over to a new process, and returns the new process's id. It
 // reports each step to the callback.
 func RequestUpgrade(pid int, o UpgradeOptions, step func(text string)) (int, error) {
@@ -56,7 +59,7 @@ func RequestUpgrade(pid int, o UpgradeOptions, step func(text string)) (int, err
 		step(fmt.Sprintf("WARNING: if the node runs 1.0.0-rc1 or earlier, --allow-loss and the MySQL login have no effect, and warnings appear only in the node's log: %v", err))
 	}
 	defer warnings()
-	conn.SetDeadline(time.Now().Add(2*successorTimeout + putBackTimeout + killTimeout))
+	conn.SetDeadline(time.Now().Add(firstStepTimeout))
 	json.NewEncoder(conn).Encode(upgradeRequest{Binary: o.Binary, WithoutItems: o.WithoutItems, AllowLoss: o.AllowLoss}) // a node that refuses has already replied and closed the connection
 	for in := json.NewDecoder(conn); ; {
 		var r upgradeReply
