@@ -89,7 +89,7 @@ check: gofmt vet
 LONGEST = ./appliance ./wire/compat/...
 test: peers
 	@status=0; \
-	$(GOTEST) -count 1 -p 3 -timeout 20m $(LONGEST) ./... || status=1; \
+	$(GOTEST) -count 1 -p 4 -timeout 20m $(LONGEST) ./... || status=1; \
 	$(MAKE) --no-print-directory race || status=1; \
 	exit $$status
 
@@ -118,7 +118,9 @@ ALONE = ^Test(CacheBesideFixed|LargeValueAmongHotItems|ShiftingSizes|FewEvictabl
 	DiskFails|MoreChangesThanPool|ReadWhileLargeCommitIsWritten|ForgottenReader|LogIsShort|$\
 	FlushDuringDump|DumpsArePointInTimeSnapshots|Random|RandomBarriers|HotKeysZipf|ScriptLimits|Patterns|$\
 	HashOfExpiredFieldsIsMissing|ExpiredFieldsAreRemovedInTheBackground|DeadKeysAreMissingKeys|SizesNearLimits|$\
-	RandomLua|RandomLuaSyntax|RandomArguments|FlushedDatabaseFreesMemoryAtOnce|FreedMemoryServesOtherSizes|ScriptAllocations)$$
+	RandomLua|RandomLuaSyntax|RandomArguments|FlushedDatabaseFreesMemoryAtOnce|FreedMemoryServesOtherSizes|ScriptAllocations|$\
+	SmallChangeOfLargeValueLogsLittle|FieldSurvivesAnExpiryThatCannotBeStored|EditsOfLongStrings|GroupReadsWithoutMemory|$\
+	CountOfHyperLogLogOnRedisReplica|ScriptReusesTheMemoryThatItFrees|TLSLarge)$$
 
 race race-build: export CGO_ENABLED = 1
 race:

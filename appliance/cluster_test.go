@@ -576,6 +576,7 @@ func TestRedisFlushesOneNode(t *testing.T) {
 
 // TestLongValueIsCopied replicates a value that is larger than the queue limit for a node.
 func TestLongValueIsCopied(t *testing.T) {
+	testenv.LongOnly(t)
 	var nodes []*Node
 	for i := range 2 {
 		nodes = append(nodes, startMember(t, fmt.Sprint("host", i), "redis.listen", ports.Address(t), "memory.limit", "400M"))

@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"github.com/anishathalye/porcupine"
+
+	"github.com/pandabeardb/panda/internal/testenv"
 )
 
 // A request is one operation of a history: a command on a key, and its reply.
@@ -153,6 +155,7 @@ func TestQuorumIsLinearizable(t *testing.T) {
 		})
 	})
 	t.Run("stopped", func(t *testing.T) {
+		testenv.LongOnly(t)
 		checkHistory(t, []int{0, 1, 2}, func(victim *clusterProcess) {
 			victim.Process.Signal(syscall.SIGSTOP)
 			<-time.After(8 * time.Second) // others take over

@@ -306,6 +306,7 @@ func TestFailoverIsShort(t *testing.T) {
 // TestKeyChangesWhileAway rotates the gossip key while a node is down. The node must then use its certificate to
 // get the new key.
 func TestKeyChangesWhileAway(t *testing.T) {
+	testenv.LongOnly(t)
 	nodes := launchCluster(t, "--set", "cluster.tls=on")
 	nodes[2].Process.Kill()
 	nodes[2].exit(t)

@@ -151,6 +151,7 @@ func isAnswered(address, request, want string) bool {
 
 // If a job's reply is delayed in a node that then dies, the job is put back, however long the delay was.
 func TestJobsOutliveTheWorkersNode(t *testing.T) {
+	testenv.LongOnly(t)
 	nodes, redis := launchOneOwner(t, "quorum")
 	owner, worker := redistest.Connect(t, "tcp", redis[0]), redistest.Connect(t, "tcp", redis[1])
 	owner.Pipeline([]string{"rpush", "done", "taken"}, []string{"brpop", "done", "0"})

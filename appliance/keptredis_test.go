@@ -163,7 +163,7 @@ func TestRedisAfterKill(t *testing.T) {
 	judge := redistest.Start(t).Dial()
 	folder, address := filepath.Join(t.TempDir(), "data"), ports.Address(t)
 	var next [clients]int // each client's next step
-	kills := testenv.Scale(4, 30)
+	kills := testenv.Scale(2, 30)
 	for round := range kills + 1 { // the last round only checks the data
 		r := launchProgram(t, exec.Command(program(t, "panda"), "serve", "--port", "-1", "--listen", "127.0.0.1", "--admin", "",
 			"--data", folder, "--fsync", "always", "--redis-listen", address, "--set", "persist.snapshot_after=1MB"))

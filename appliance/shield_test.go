@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/pandabeardb/panda/internal/testenv"
 	"github.com/pandabeardb/panda/wire/redis/redistest"
 )
 
@@ -40,7 +41,7 @@ func fillRedis(r *redistest.Client, prefix string, count int) (refused int) {
 }
 
 func TestOpenMemcacheEvictsNoProtectedKeys(t *testing.T) {
-	for _, policy := range []string{"allkeys-lru", "volatile-ttl"} {
+	for _, policy := range []string{"allkeys-lru", "volatile-ttl"}[:testenv.Scale(1, 2)] {
 		n, _ := startLogged(t, "maxmemory-policy "+policy, "memory.limit", "16MB")
 		r := redisClient(t, n)
 		fillRedis(r, "early", 2000) // these keys are interleaved with the cache's items
@@ -105,6 +106,7 @@ func (c protectedCache) count(end int) int {
 }
 
 func TestOpenRedisEvictsNoProtectedItems(t *testing.T) {
+	testenv.LongOnly(t)
 	for _, policy := range []string{"allkeys-lru", "noeviction"} {
 		for _, items := range []int{4000, 20_000} { // a cache with room, and a full one
 			n, cache := startProtectedCache(t, policy)

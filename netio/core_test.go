@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/pandabeardb/panda/internal/alloctest"
+	"github.com/pandabeardb/panda/internal/testenv"
 	"github.com/pandabeardb/panda/netio"
 	"github.com/pandabeardb/panda/netio/netiotest"
 	"github.com/pandabeardb/panda/wire"
@@ -697,7 +698,7 @@ func runRandom(t *testing.T, seed uint64) {
 }
 
 func TestRandom(t *testing.T) {
-	for seed := range uint64(300) {
+	for seed := range uint64(testenv.Scale(100, 300)) {
 		t.Run("", func(t *testing.T) { runRandom(t, seed) })
 	}
 }

@@ -133,6 +133,7 @@ func TestArchiveReportsFailuresAndDamage(t *testing.T) {
 
 // Tables on a disk that is not mounted start empty, and must not replace the real ones in the archive.
 func TestArchiveKnowsItsSeparateTables(t *testing.T) {
+	testenv.LongOnly(t)
 	t.Parallel()
 	root := t.TempDir()
 	args := []string{"--data", root + "/keys", "--mysql-datadir", root + "/mysql/", "--archive", root + "/archive"}
@@ -219,6 +220,7 @@ func TestArchiveRecoversFromUnloggedChanges(t *testing.T) {
 }
 
 func TestArchiveRefusesAPartThatWasNotRestored(t *testing.T) {
+	testenv.LongOnly(t)
 	t.Parallel()
 	root := t.TempDir()
 	n := startNode(t, "--data", root+"/data", "--mysql", "--archive", root+"/archive")

@@ -45,6 +45,7 @@ func TestUntilRefusesADamagedLog(t *testing.T) {
 
 // A power failure can lose the latest checksums together with a sector in the middle of an event.
 func TestUntilRefusesAHoleWithoutAChecksum(t *testing.T) {
+	testenv.LongOnly(t)
 	t.Parallel()
 	s := startLogging(t, "--binlog-format=ROW")
 	s.Must("CREATE DATABASE d; CREATE TABLE d.t (v TEXT)")
@@ -103,6 +104,7 @@ func TestArchiveRecoversFromADamagedLog(t *testing.T) {
 }
 
 func TestUntilRefusesAFileThatReplacedALostOne(t *testing.T) {
+	testenv.LongOnly(t)
 	t.Parallel()
 	s := startLogging(t)
 	s.backUp()

@@ -86,6 +86,7 @@ func editManifest(t *testing.T, dir, from, to string) {
 }
 
 func TestUntilTellsCrashesFromIncompleteCopies(t *testing.T) {
+	testenv.LongOnly(t)
 	t.Parallel()
 	s := startLogging(t, "--binlog-format=ROW")
 	s.Must("CREATE DATABASE d; CREATE TABLE d.t (n INT PRIMARY KEY)")
@@ -188,6 +189,7 @@ func TestUntilNoticesThatARestartUndidSetGlobal(t *testing.T) {
 }
 
 func TestUntilDoesNotDependOnGlobalStopwords(t *testing.T) {
+	testenv.LongOnly(t)
 	t.Parallel()
 	s := startLogging(t, "--panda-mysql-version=8.4")
 	s.Must("CREATE DATABASE d; SET GLOBAL innodb_ft_enable_stopword = OFF")
@@ -211,6 +213,7 @@ func TestUntilDoesNotDependOnGlobalStopwords(t *testing.T) {
 }
 
 func TestUntilNoticesWhatHappenedAtARestart(t *testing.T) {
+	testenv.LongOnly(t)
 	t.Parallel()
 	s := startLogging(t, "--binlog-format=ROW")
 	s.Must("CREATE DATABASE d; CREATE TABLE d.t (n INT PRIMARY KEY)")
@@ -364,6 +367,7 @@ func TestServiceFindsOrRefusesARestoredFolder(t *testing.T) {
 }
 
 func TestUntilRefusesUnloggedChanges(t *testing.T) {
+	testenv.LongOnly(t)
 	t.Parallel()
 	s := startLogging(t, "--binlog-format=ROW")
 	s.Must("CREATE DATABASE d; USE d; CREATE TABLE t (n INT); CREATE TABLE m (n INT) ENGINE=MyISAM")
@@ -396,6 +400,7 @@ func TestUntilRefusesUnloggedChanges(t *testing.T) {
 }
 
 func TestUntilRefusesDefinitionsThatUseOldTemporaryTables(t *testing.T) {
+	testenv.LongOnly(t)
 	t.Parallel()
 	s := startLogging(t)
 	s.Must("CREATE DATABASE d; USE d; CREATE TABLE t (n INT); CREATE TEMPORARY TABLE t (v TEXT); CREATE TEMPORARY TABLE unused (n INT)")

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/pandabeardb/panda/internal/testenv"
 	"github.com/pandabeardb/panda/wire/compat/mysqld"
 )
 
@@ -22,6 +23,7 @@ func expectOutput(t *testing.T, wantCode int, want string, args ...string) strin
 }
 
 func TestCheckAndExportReportLostFiles(t *testing.T) {
+	testenv.LongOnly(t)
 	intact := mysqld.NewDir(t)
 	s := mysqld.Start(t, intact, "--innodb-file-per-table")
 	s.Must("create database d; use d; create table i (a int) engine=innodb; create table m (a int) engine=myisam; insert into m values (1)")

@@ -8,6 +8,7 @@ import (
 )
 
 func TestImportThatLosesItsLock(t *testing.T) {
+	testenv.LongOnly(t)
 	p := newPair(t)
 	slow := p.config
 	slow.RowsPerSecond, slow.Connections = 1, 1

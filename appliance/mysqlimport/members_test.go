@@ -6,10 +6,12 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/pandabeardb/panda/internal/testenv"
 	"github.com/pandabeardb/panda/wire/compat/mysqld"
 )
 
 func TestUnusedMembersAreChecked(t *testing.T) {
+	testenv.LongOnly(t)
 	p := pairWith(t, mysqld.Start(t, mysqld.NewDir(t), masterOptions(t)...))
 	p.source.Must("CREATE DATABASE shop CHARSET utf8mb4; USE shop; CREATE TABLE a (e ENUM('x', 0xF09F90BC)); CREATE TABLE b (s SET('x?', 0xF09F90BC)); " +
 		"CREATE TABLE c (e ENUM(0x8740)) CHARSET sjis; INSERT INTO c VALUES (1); " +

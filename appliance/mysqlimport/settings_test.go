@@ -3,10 +3,12 @@ package mysqlimport
 import (
 	"testing"
 
+	"github.com/pandabeardb/panda/internal/testenv"
 	"github.com/pandabeardb/panda/wire/compat/mysqld"
 )
 
 func TestImportIgnoresGlobalSettings(t *testing.T) {
+	testenv.LongOnly(t)
 	for _, setting := range []string{"completion_type = 'RELEASE'", "sql_require_primary_key = ON"} {
 		t.Run(setting, func(t *testing.T) {
 			p := pairWith(t, mysqld.StartPanda(t, t.TempDir(), "--innodb-flush-log-at-trx-commit=2"))

@@ -20,7 +20,7 @@ const (
 
 // TestSimulation runs groups of cores under faults, and checks every step against the history of all commits.
 func TestSimulation(t *testing.T) {
-	first, seeds := testenv.Seed(t), testenv.Scale(200, 10_000)
+	first, seeds := testenv.Seed(t), testenv.Scale(100, 10_000)
 	total := map[string]int{}
 	for seed := first; seed < first+uint64(seeds); seed++ {
 		s := newSimulation(seed)

@@ -67,7 +67,7 @@ func TestPipelinesRunInOrder(t *testing.T) {
 				if refusals {
 					r.refuseAtRandom(seed)
 				}
-				for round := range testenv.Scale(100, 3000) {
+				for round := range testenv.Scale(50, 3000) {
 					generate, quit := randomText, "quit\r\n"
 					if round%3 == 0 {
 						generate, quit = randomPacket, packet(binary.Quit, 0, 0, "", "")

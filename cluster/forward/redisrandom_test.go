@@ -90,7 +90,7 @@ func compareProxy(t *testing.T, refusals bool) {
 		cluster.refuseAtRandom(seed)
 	}
 	random := rand.New(rand.NewPCG(seed, 0))
-	for range testenv.Scale(200, 5000) {
+	for range testenv.Scale(100, 5000) {
 		g := redisScript{Rand: random, refusals: refusals}
 		g.tag = g.pick("{a}", "{b}", "{c}")
 		for range 30 {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/pandabeardb/panda/cluster/route"
 	"github.com/pandabeardb/panda/disk/sql/errno"
+	"github.com/pandabeardb/panda/internal/testenv"
 )
 
 const (
@@ -338,6 +339,7 @@ func TestPreparedCopyWithoutAKeyFollowsCascades(t *testing.T) {
 }
 
 func TestPreparedCopyFollowsMoreCascadesThanFitInMemory(t *testing.T) {
+	testenv.LongOnly(t)
 	for name, key := range map[string]string{"key": "PRIMARY KEY", "keyless": ""} {
 		t.Run(name, func(t *testing.T) {
 			simulate(t, 2, func(c *cluster) {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/pandabeardb/panda/disk/dio"
+	"github.com/pandabeardb/panda/internal/testenv"
 )
 
 const withFiles = `CREATE DATABASE d; USE d; CREATE TABLE t (v INT); CREATE TRIGGER g BEFORE INSERT ON t FOR EACH ROW SET NEW.v = 7;
@@ -29,6 +30,7 @@ func (c *cluster) lose(n *node, name string, empties bool) {
 }
 
 func TestLeaderWithLostFileHandsOver(t *testing.T) {
+	testenv.LongOnly(t)
 	for _, k := range []struct {
 		file, statement string
 		empties         bool
@@ -81,6 +83,7 @@ func TestComparisonFindsWhatTheLeaderHasLost(t *testing.T) {
 }
 
 func TestFileThatIsLostWhileItsTableIsOpen(t *testing.T) {
+	testenv.LongOnly(t)
 	for file, table := range map[string]string{"t.frm": "d.t", "t.TRG": "d.t", "t.ibd": "d.t", "p#P#p1.ibd": "d.p", "w.frm": "d.w"} {
 		simulate(t, 3, func(c *cluster) {
 			c.run(withFiles + "; SELECT * FROM p, w")

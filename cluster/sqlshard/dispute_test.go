@@ -10,6 +10,7 @@ import (
 	"github.com/pandabeardb/panda/disk/dio"
 	"github.com/pandabeardb/panda/disk/dio/diotest"
 	"github.com/pandabeardb/panda/disk/sql"
+	"github.com/pandabeardb/panda/internal/testenv"
 )
 
 const customers = `CREATE DATABASE d; USE d; CREATE TABLE t (id INT PRIMARY KEY, u INT UNIQUE, v INT, w INT); INSERT INTO t VALUES (1, 1, 0, 0), (2, 2, 0, 0);
@@ -46,6 +47,7 @@ func (c *cluster) disputeAgainstLeader(undone, statement string) {
 }
 
 func TestFollowersPrevailOverTheLeader(t *testing.T) {
+	testenv.LongOnly(t)
 	for _, k := range conflicts {
 		t.Run(k.name, func(t *testing.T) {
 			simulate(t, 3, func(c *cluster) {

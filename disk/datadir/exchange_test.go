@@ -110,7 +110,7 @@ func leftOf(d *Dir) string {
 // TestExchangeAfterCrash simulates a power failure while a new table is created and replaces an old one. Afterwards
 // exactly one of the two must exist, with all its rows, and no file of the other may remain.
 func TestExchangeAfterCrash(t *testing.T) {
-	apart := 19 // calls between two crashes
+	apart := 47 // calls between two crashes
 	if testenv.Long() {
 		apart = 1
 	}

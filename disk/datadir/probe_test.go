@@ -89,7 +89,7 @@ func TestExchangeWithoutDescriptors(t *testing.T) {
 
 // A start that cannot read a recovery file leaves the work to the next start.
 func TestRecoveryWithFailedLookup(t *testing.T) {
-	for _, engines := range [][2]string{{"InnoDB", "MyISAM"}, {"InnoDB", "InnoDB"}, {"MyISAM", "MyISAM"}}[:testenv.Scale(2, 3)] {
+	for _, engines := range [][2]string{{"InnoDB", "MyISAM"}, {"InnoDB", "InnoDB"}, {"MyISAM", "MyISAM"}}[:testenv.Scale(1, 3)] {
 		m := diotest.New()
 		d := openWithSchema(t, m)
 		old, err := makeFilled(d, "t", engines[0], 2)

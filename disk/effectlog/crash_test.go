@@ -58,7 +58,7 @@ func session(disk *diotest.FS, tail *Tail, every int, options Options) (p promis
 func TestCrash(t *testing.T) {
 	stride := 1
 	if !testenv.Long() || invariant.On {
-		stride = 7 // the full run takes 100 s with the race detector, and has only one goroutine
+		stride = 17 // the full run takes 100 s with the race detector, and has only one goroutine
 	}
 	overwrite, beside, large := small, small, small
 	large.SegmentBytes *= 24 // larger than the disk

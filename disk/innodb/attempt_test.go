@@ -309,6 +309,7 @@ func (w *coldWorkload) expectAfterCrash() {
 
 // No mini-transaction uses the disk under store.writing or the latch, and its repetitions change nothing.
 func TestNoDiskAccessUnderSharedLocks(t *testing.T) {
+	testenv.LongOnly(t)
 	formats := []disk.RowFormat{disk.RowFormatCompact, disk.RowFormatCompressed, disk.RowFormatDynamic, disk.RowFormatRedundant}
 	for i := range testenv.Scale(3, 12) {
 		log := []string{"local", "", "replicated"}[i%3]

@@ -148,7 +148,7 @@ func (m *model) checkLockTable() {
 // TestLockModel is TestModel on so few rows that the transactions keep meeting at rows that a rollback has removed or restored.
 func TestLockModel(t *testing.T) {
 	first := testenv.Seed(t)
-	for i := range uint64(testenv.Scale(12, 120)) {
+	for i := range uint64(testenv.Scale(6, 120)) {
 		seed := first + i
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			m := newModelWith(t, seed, 3+int(seed/2%4), true)

@@ -11,6 +11,7 @@ import (
 	"github.com/pandabeardb/panda/disk/buffer"
 	"github.com/pandabeardb/panda/disk/dio/diotest"
 	"github.com/pandabeardb/panda/disk/frm"
+	"github.com/pandabeardb/panda/internal/testenv"
 )
 
 // widen switches to a table with three rows per page and no secondary indexes.
@@ -33,6 +34,7 @@ func (g *rig) widen() *disk.Table {
 // TestMoreChangesThanPool fills the pool with dirty pages before the log is full. All rows must stay readable and
 // writable, and survive a crash.
 func TestMoreChangesThanPool(t *testing.T) {
+	testenv.LongOnly(t)
 	const count, changes = 5000, 3000 // three rows per page: more pages than the smallest pool has
 	g := newRig(t)
 	table := g.widen()

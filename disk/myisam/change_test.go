@@ -12,6 +12,7 @@ import (
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/dio"
 	"github.com/pandabeardb/panda/disk/frm"
+	"github.com/pandabeardb/panda/internal/testenv"
 )
 
 // newTable creates a table with a number, a text and a long value. The first two columns have keys.
@@ -71,7 +72,7 @@ func TestChanges(t *testing.T) {
 		t.Fatal(err)
 	}
 	model := map[int][][]byte{}
-	for step := range 12000 {
+	for step := range testenv.Scale(6000, 12000) {
 		a := r.IntN(2500)
 		have := find(t, rows, a)
 		if (have != nil) != (model[a] != nil) {

@@ -196,7 +196,7 @@ func TestNoMismatchAfterCrash(t *testing.T) {
 			}
 		}
 	}
-	for round := range testenv.Scale(300, 10_000) {
+	for round := range testenv.Scale(120, 10_000) {
 		if round%20 == 0 {
 			must(t, Open(m, options).Truncate(definition))
 			workAndClose(t, Open(m, options), definition, r, 150, 300)

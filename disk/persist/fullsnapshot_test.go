@@ -69,7 +69,7 @@ func testSnapshotMakesRoom(t *testing.T, fsync Fsync) {
 		t.Fatalf("%d bytes are used", used(t, disk))
 	}
 	every := 4
-	if invariant.On { // too slow with the race detector
+	if !testenv.Long() || invariant.On {
 		every = 32
 	}
 	var mu sync.Mutex // calls come from several goroutines

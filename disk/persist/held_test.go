@@ -13,6 +13,7 @@ import (
 	"github.com/pandabeardb/panda/disk/dio/diotest"
 	"github.com/pandabeardb/panda/disk/snapshot"
 	"github.com/pandabeardb/panda/internal/invariant"
+	"github.com/pandabeardb/panda/internal/testenv"
 	"github.com/pandabeardb/panda/slab"
 )
 
@@ -102,7 +103,7 @@ func TestHeldStartFails(t *testing.T) {
 	switch {
 	case *everyCrash:
 		step = 1
-	case invariant.On: // too slow with the race detector
+	case !testenv.Long() || invariant.On:
 		step = 16
 	}
 	for _, mode := range []Mode{ModeLog, ModeSnapshot} {

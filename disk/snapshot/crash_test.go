@@ -105,7 +105,7 @@ func TestEachCallFails(t *testing.T) {
 	must(t, second(session(whole, 3, 3)))
 	calls := whole.Calls() - before
 	stride := 1
-	if invariant.On {
+	if !testenv.Long() || invariant.On {
 		stride = 4
 	}
 	for n := 1; n <= calls; n += stride {

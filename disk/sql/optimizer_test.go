@@ -197,7 +197,7 @@ func TestOptimizerOracle(t *testing.T) {
 		}
 		return lines
 	}
-	for n, failures := 0, 0; n < testenv.Scale(1200, 40000) && failures < 10; n++ {
+	for n, failures := 0, 0; n < testenv.Scale(600, 40000) && failures < 10; n++ {
 		statements := []string{g.query()}
 		if n%10 == 0 { // the query then reads uncommitted rows
 			change := g.pick("DELETE FROM i", "UPDATE i SET a = b, n = n + 1") + " WHERE " + g.condition("i", 2) + g.order("i") + g.pick("", " LIMIT 9")

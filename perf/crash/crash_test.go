@@ -30,7 +30,7 @@ func TestCrashes(t *testing.T) {
 			o := options(t, promise)
 			o.Flash = flash
 			if !testenv.Long() {
-				o.Rounds, o.LoadMost = 3, 500*time.Millisecond
+				o.Rounds, o.LoadMost = 2, 500*time.Millisecond
 			}
 			report, err := Run(t.Context(), o)
 			if err != nil {

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/pandabeardb/panda/internal/invariant"
+	"github.com/pandabeardb/panda/internal/testenv"
 	"github.com/pandabeardb/panda/slab"
 )
 
@@ -20,7 +21,7 @@ func TestUnderEviction(t *testing.T) {
 	shared := NewShared()
 	store.SetPolicy(slab.EveryOther, slab.UnusedFirst)
 	operations := 200_000
-	if invariant.On {
+	if !testenv.Long() || invariant.On {
 		operations = 70_000
 	}
 	var all sync.WaitGroup

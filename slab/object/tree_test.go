@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
+	"github.com/pandabeardb/panda/internal/testenv"
 	"github.com/pandabeardb/panda/slab"
 )
 
@@ -104,7 +105,7 @@ func treeWord(r *rand.Rand, n int) []byte {
 }
 
 func TestTreesAgainstModel(t *testing.T) {
-	for seed := range uint64(3) {
+	for seed := range uint64(testenv.Scale(1, 3)) {
 		s := newSpace(t, 256<<20)
 		r := rand.New(rand.NewPCG(seed, 2))
 		name, other := []byte("tree"), []byte("other")

@@ -28,7 +28,7 @@ func TestDifferential1645(t *testing.T) { differential(t, v1645) }
 func differential(t *testing.T, v version) {
 	original := oracle(t, v)
 	ours := subject(t, v)
-	count := uint64(testenv.Scale(300, 10_000))
+	count := uint64(testenv.Scale(150, 10_000))
 	if invariant.On {
 		count /= 5
 	}

@@ -27,7 +27,7 @@ func TestDeadKeysAreMissingKeys(t *testing.T) {
 	payloads := largePayloads(t, plain)
 	for _, v := range slices.Clone(g.verbs) {
 		g.verbs = []verb{v}
-		requests := testenv.Scale(4, 300)
+		requests := testenv.Scale(1, 300)
 		if v.group == "generic" { // these commands handle all types
 			requests *= 20
 		}

@@ -218,7 +218,7 @@ func TestCrashAtEveryCall(t *testing.T) {
 	check(t, whole.lead())
 	tears := diotest.Tears(testenv.Seed(t))
 	for _, role := range []string{"leader", "follower"} {
-		for call, done := 1, false; !done; call++ {
+		for call, done := 1, false; !done; call += testenv.Scale(5, 1) {
 			r, entries := mustOpen(t, clone(first), 0), whole.entries
 			r.disk.StopAt(call)
 			if role == "leader" {

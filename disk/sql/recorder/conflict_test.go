@@ -129,7 +129,7 @@ func (c *conflictTest) run(t *testing.T) {
 	c.holder = connect(t, s.Server, "test")
 	defer c.holder.Close()
 	must(t, c.holder, "SET sql_mode = TRADITIONAL; "+conflictSchema)
-	stride, first := testenv.Scale(6, 1), c.step
+	stride, first := testenv.Scale(17, 1), c.step
 	for i, statement := range slices.Concat(conflictStatements, possibleConflicts) {
 		for n := (first + i) % stride; n < len(conflictExpressions); n += stride {
 			c.victim = connect(t, s.Server, "test")

@@ -117,7 +117,7 @@ var refusingTables = map[string]string{
 const unpartitioned = "^[^_]+$|child"
 
 // gateCrashes are the cases that the gate runs.
-var gateCrashes = []string{"MyISAM_range/rename", "MyISAM_range/drop", "MyISAM/add_foreign_key", "MyISAM/optimize", "InnoDB_hash/create"}
+var gateCrashes = []string{"MyISAM_range/rename", "MyISAM/optimize", "InnoDB_hash/create"}
 
 // A crash at any moment of DDL leaves the tables, their triggers and their files as they are before the statement or
 // after it, and so does a second crash during or after the recovery. The server has no binary log, from which recovery could

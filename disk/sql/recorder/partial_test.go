@@ -50,7 +50,7 @@ var (
 
 // A failed statement and ROLLBACK TO restore the transactional tables, and the log reproduces what remains.
 func TestPartialRollbacks(t *testing.T) {
-	for seed := range uint64(testenv.Scale(6, 90)) {
+	for seed := range uint64(testenv.Scale(3, 90)) {
 		format := []string{"STATEMENT", "MIXED", "ROW"}[seed%3]
 		t.Run(fmt.Sprint(format, seed), func(t *testing.T) { rollBackAtRandom(t, format, seed%2 == 1, rand.New(rand.NewPCG(seed, 0))) })
 	}

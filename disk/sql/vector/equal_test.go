@@ -223,7 +223,7 @@ func TestBatchesEqualRows(t *testing.T) {
 		searches++
 		return idle
 	}
-	for n := range testenv.Scale(600, 8000) {
+	for n := range testenv.Scale(300, 8000) {
 		if n%100 == 0 {
 			writer.must("COMMIT")
 			reader.must("COMMIT; SET sql_mode = ''; BEGIN; SELECT COUNT(*) FROM few; REPLACE INTO compact VALUES " + g.row(1+g.IntN(300)))

@@ -25,7 +25,7 @@ var (
 const (
 	fixedApplications = 16
 	// gateApplications is how many of them run outside the long tier.
-	gateApplications = 3
+	gateApplications = 2
 	// disputedFile lists the statements of the fixed applications on which the originals disagree.
 	disputedFile = "testdata/disputed.txt"
 	// shownMax bounds the findings of one kind that are printed for an application. They usually have one cause.

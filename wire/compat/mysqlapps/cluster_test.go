@@ -15,7 +15,7 @@ func TestReplicasStayEqual(t *testing.T) {
 	c := mysqlcluster.Start(t, options)
 	settled, first := c.Status(), testenv.Seed(t)
 	var succeeded, all int
-	for seed := first; seed < first+uint64(testenv.Scale(2, 200)); seed++ {
+	for seed := first; seed < first+uint64(testenv.Scale(1, 200)); seed++ {
 		conn, database := c.Follower().Connect(), fmt.Sprint("app", seed)
 		conn.Within(mysqlcluster.Patience)
 		if err := conn.Each(fmt.Sprintf("CREATE DATABASE %s CHARSET utf8; USE %[1]s; %s", database, sessionStart), nil); err != nil {

@@ -69,6 +69,7 @@ func TestRecoveryWithoutAUsableReplica(t *testing.T) {
 }
 
 func TestRepairNeedsForce(t *testing.T) {
+	testenv.LongOnly(t)
 	c := Start(t, Options{Loopback: true})
 	leader := c.Leader(0)
 	leader.Must("CREATE DATABASE d; CREATE TABLE d.t SELECT 1 v")

@@ -33,7 +33,7 @@ func TestCollations(t *testing.T) {
 	proved := 0
 	for id := uint16(1); id < firstCollationOfMySQL8; id++ {
 		info, ok := collation.Lookup(id)
-		if !ok || id == collation.Unicode520 || id == collation.ToLower || !collation.Ordered(id) || !all && (!collation.Proved(id) || g.chance(70)) {
+		if !ok || id == collation.Unicode520 || id == collation.ToLower || !collation.Ordered(id) || !all && (!collation.Proved(id) || g.chance(88)) {
 			continue
 		}
 		characters := charactersOf(info)

@@ -31,7 +31,7 @@ type expected struct {
 // TestCorpus creates random tables, and reads each table by each of its keys. It does so both before and after MySQL
 // has purged the deleted rows.
 func TestCorpus(t *testing.T) {
-	count, seed := testenv.Scale(60, 1000), testenv.Seed(t)
+	count, seed := testenv.Scale(24, 1000), testenv.Seed(t)
 	testCorpus(t, count/2, seed, "--innodb-fast-shutdown=1")
 	testCorpus(t, count-count/2, seed+uint64(count), "--innodb-fast-shutdown=0")
 }

@@ -74,7 +74,7 @@ func TestDefinitions(t *testing.T) {
 	s.Must("create table many (%s) engine=myisam", strings.Join(columns, ","))
 	show("many")
 	g := newGenerator(testenv.Seed(t))
-	for i := range testenv.Scale(100, 1000) {
+	for i := range testenv.Scale(40, 1000) {
 		name := fmt.Sprintf("r%d", i)
 		table := g.table(name, pick(g, "InnoDB", "MyISAM"))
 		if s.Each(table.create, nil) == nil {

@@ -25,7 +25,7 @@ func TestMyISAM(t *testing.T) {
 	s.Must("set names utf8mb4, time_zone='+00:00', sql_mode=''; create database corpus; use corpus")
 	seed := testenv.Seed(t)
 	var tables []tableText
-	for i := range testenv.Scale(60, 1000) {
+	for i := range testenv.Scale(24, 1000) {
 		g := newGenerator(seed + uint64(i) + 2e6)
 		name := fmt.Sprintf("t%d", i)
 		if e, ok := makeTableOf(s, g, name, "MyISAM"); ok {

@@ -43,6 +43,7 @@ const (
 // the limit take locks. The limit therefore holds at REPEATABLE READ and above, although each transaction has an older
 // snapshot.
 func TestGuards(t *testing.T) {
+	testenv.LongOnly(t)
 	t.Parallel()
 	eachCase(t, storages, func(t *testing.T, s site, st storage, settings string) {
 		settings += "; set session transaction isolation level " + levels[2+strings.Count(settings, "serializable")]
@@ -156,6 +157,7 @@ func TestGeneratedIDs(t *testing.T) {
 // TestLargeTransactions changes a table in transactions that are too large for memory, while small transfers run. Each
 // snapshot has the total 0, and keeps its rows until it ends.
 func TestLargeTransactions(t *testing.T) {
+	testenv.LongOnly(t)
 	t.Parallel()
 	const rows, everyRow = 1200, "update account set n = n + if(id % 2, $amount, -$amount), pad = repeat(char(97 + $amount), 2500)"
 	large := []string{
@@ -211,6 +213,7 @@ func (c *client) checkSnapshot(rows int) {
 // transaction gets the old rows or an error. TRUNCATE is the exception: as in MySQL, the transaction then finds no
 // rows.
 func TestSnapshotsAndDefinitions(t *testing.T) {
+	testenv.LongOnly(t)
 	t.Parallel()
 	if *onMySQL {
 		t.Skip("MySQL 5.5.9 finds a copied table empty")

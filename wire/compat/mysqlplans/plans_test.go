@@ -54,7 +54,7 @@ func measure(t *testing.T, s *mysqld.Server, query string) (m measurement) {
 }
 
 func TestEverydayQueries(t *testing.T) {
-	rows, count := testenv.Scale(1500, 100_000), testenv.Scale(120, 5000)
+	rows, count := testenv.Scale(1500, 100_000), testenv.Scale(60, 5000)
 	if *rowCount > 0 {
 		rows = *rowCount
 	}

@@ -24,7 +24,7 @@ var (
 // TestPlanReuse checks that a cached or prepared plan, reused with other literals, gives the same answer as a
 // new plan. A statement that begins with a comment bypasses the plan cache.
 func TestPlanReuse(t *testing.T) {
-	count, seed := testenv.Scale(300, 5000), testenv.Seed(t)
+	count, seed := testenv.Scale(150, 5000), testenv.Seed(t)
 	ours := &side{seed: seed, start: func() *mysqld.Server {
 		return mysqld.StartPanda(t, t.TempDir(), "--innodb-flush-log-at-trx-commit=0", "--character-set-server=utf8")
 	}}

@@ -77,7 +77,7 @@ func TestConversions(t *testing.T) {
 	for _, s := range servers {
 		s.Must("CREATE DATABASE d; USE d; SET storage_engine = MyISAM, time_zone = '+00:00'")
 	}
-	stride, used := testenv.Scale(97, 1), map[string]bool{}
+	stride, used := testenv.Scale(199, 1), map[string]bool{}
 	for pair := 0; pair < len(convertible)*len(convertible); pair += stride {
 		from, to := convertible[pair/len(convertible)], convertible[pair%len(convertible)].column
 		values := strings.Split(from.values, "; ")

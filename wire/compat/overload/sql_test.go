@@ -220,10 +220,9 @@ var shapes = []shape{
 	{"group_concat", "SET group_concat_max_len = 4000000000; SELECT LENGTH(GROUP_CONCAT(REPEAT('a', {N}))) FROM large WHERE a <= 1500000000 / {N}", 1000},
 }
 
-// The variable `costly` lists the shapes that reach a limit only after half a second or more, whatever their size. The
-// gate skips them.
+// The variable `costly` lists the shapes that take half a second or more at the gate's sizes. The gate skips them.
 var costly = []string{"nested QUOTE", "convert", "collections", "xml depth", "xml pairs", "regexp optional", "LIKE with letters",
-	"large arguments", "large variables", "declarations"}
+	"large arguments", "large variables", "large columns", "declarations", "nested HEX", "xpath predicates", "xpath union", "drops"}
 
 // sizesMax limits the shapes whose work is large by their nature. Each QUOTE doubles its argument until the result is
 // too large and becomes NULL, so every 26 levels compute 256 MB again.

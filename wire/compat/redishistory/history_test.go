@@ -43,7 +43,7 @@ func checkHistories(t *testing.T, x *stage, count int) {
 }
 
 func TestHistoriesAreLinearizable(t *testing.T) {
-	checkHistories(t, newPandaStage(t), testenv.Scale(15, 400))
+	checkHistories(t, newPandaStage(t), testenv.Scale(8, 400))
 }
 
 func TestOriginalsAreLinearizable(t *testing.T) {

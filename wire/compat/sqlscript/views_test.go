@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/pandabeardb/panda/internal/testenv"
 	"github.com/pandabeardb/panda/wire/compat/mysqld"
 )
 
@@ -27,6 +28,7 @@ var differentInViews = map[string]string{
 
 // TestScriptsThroughViews expects a view over a query of the scripts to have the query's rows and column types.
 func TestScriptsThroughViews(t *testing.T) {
+	testenv.LongOnly(t)
 	if *Rewrite {
 		return
 	}
