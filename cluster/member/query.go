@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
+	"time"
 
 	"github.com/pandabeardb/panda/cluster/route"
 )
@@ -20,9 +21,17 @@ var ErrUnknownQuery = errors.New("its version is too old for this")
 // IsUnanswered reports whether a query has failed because the member could not be reached.
 func IsUnanswered(err error) bool { return errors.Is(err, errSilent) }
 
+// QueryTimeout is how long Node.Query waits for another member's answer.
+const QueryTimeout = answerMax
+
 // Query sends a query to a member, which may be this node, and returns its answer. Members whose release predates
 // Config.Queries return an error.
 func (n *Node) Query(ctx context.Context, id route.NodeID, name string, request []byte) ([]byte, error) {
+	return n.QueryWithin(ctx, QueryTimeout, id, name, request)
+}
+
+// QueryWithin is like Query, with the given timeout instead of QueryTimeout.
+func (n *Node) QueryWithin(ctx context.Context, most time.Duration, id route.NodeID, name string, request []byte) ([]byte, error) {
 	if id == n.Self() {
 		return n.answerQuery(name, request)
 	}
@@ -30,7 +39,7 @@ func (n *Node) Query(ctx context.Context, id route.NodeID, name string, request 
 	if m == nil {
 		return nil, errRemoved
 	}
-	reply, err := n.control.call(ctx, http.MethodPost, m.Address, "/query/"+name, request)
+	reply, err := n.control.callWithTimeout(ctx, most, http.MethodPost, m.Address, "/query/"+name, request)
 	return reply, toQueryError(err)
 }
 

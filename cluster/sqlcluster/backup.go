@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/pandabeardb/panda/cluster/member"
 	"github.com/pandabeardb/panda/cluster/route"
 	"github.com/pandabeardb/panda/cluster/topology"
 	"github.com/pandabeardb/panda/disk/datadir"
@@ -48,7 +49,7 @@ func (n *Node) IsMoving(ctx context.Context) (bool, error) {
 		return false, nil
 	}
 	var reply movesReply
-	if err := t.askLeader(ctx, homeWaitMax, databasesRequest{Watch: names}, &reply); err != nil {
+	if err := t.askLeader(ctx, member.QueryTimeout, databasesRequest{Watch: names}, &reply); err != nil {
 		if !t.member.AllReadResults() { // release 1.0.0-rc1 answers with a list of databases
 			err = errOlderNode
 		}

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/pandabeardb/panda/cluster/member"
 	"github.com/pandabeardb/panda/cluster/route"
 	"github.com/pandabeardb/panda/cluster/topology"
 )
@@ -93,7 +94,7 @@ func (t *membership) describePartialCopies(ctx context.Context) (note string) {
 			continue
 		}
 		var names []string
-		t.askLeader(ctx, homeWaitMax, databasesRequest{Shard: shard.Number, Partial: true}, &names) // without an answer, clients still get errors that name these databases
+		t.askLeader(ctx, member.QueryTimeout, databasesRequest{Shard: shard.Number, Partial: true}, &names) // without an answer, clients still get errors that name these databases
 		if names = slices.DeleteFunc(names, m.IsAtHome); len(names) > 0 {
 			note += fmt.Sprintf("Shard %d has ONLY A PART of %s, and refuses to serve these databases. Run DROP DATABASE, and restore them from a backup\n", shard.Number, listNames(names))
 		}

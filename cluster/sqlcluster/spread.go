@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/pandabeardb/panda/cluster/member"
 	"github.com/pandabeardb/panda/cluster/topology"
 	"github.com/pandabeardb/panda/disk/sql"
 )
@@ -173,7 +174,7 @@ func (t *membership) moveAll(ctx context.Context, names []string, despiteSlaves 
 	var reply movesReply
 	for q := (databasesRequest{Start: names, DespiteSlaves: despiteSlaves}); ; q = (databasesRequest{Watch: names}) {
 		reply = movesReply{}
-		err := t.askLeader(ctx, homeWaitMax, q, &reply)
+		err := t.askLeader(ctx, member.QueryTimeout, q, &reply)
 		switch {
 		case ctx.Err() != nil:
 			return "", ctx.Err()
@@ -212,7 +213,7 @@ func (n *Node) cancelMoves(ctx context.Context, pattern string) (note string, er
 	}
 	for {
 		var reply movesReply
-		if err := t.askLeader(ctx, homeWaitMax, databasesRequest{Watch: names, Cancel: true}, &reply); err != nil { // the request is repeated in case the leader changes
+		if err := t.askLeader(ctx, member.QueryTimeout, databasesRequest{Watch: names, Cancel: true}, &reply); err != nil { // the request is repeated in case the leader changes
 			return "", err
 		}
 		switch {
@@ -252,12 +253,12 @@ func listReasons(reasons map[string]string) (text string) {
 // listDatabases returns the databases in a shard's directory. Release 1.0.0-rc1 returns the home shard's databases,
 // whichever shard is requested.
 func (t *membership) listDatabases(ctx context.Context, shard int) (names []string, err error) {
-	err = t.askLeader(ctx, homeWaitMax, databasesRequest{Shard: shard}, &names)
+	err = t.askLeader(ctx, member.QueryTimeout, databasesRequest{Shard: shard}, &names)
 	return names, err
 }
 
-// askLeader sends a request to each node of the request's shard until one answers. It waits up to homeWaitMax for the
-// shard to elect a leader.
+// askLeader sends a request to each node of the request's shard until one answers, and gives each node the time
+// `atMost`. It waits up to homeWaitMax for the shard to elect a leader.
 func (t *membership) askLeader(ctx context.Context, atMost time.Duration, request databasesRequest, reply any) error {
 	body, err := json.Marshal(request)
 	if err != nil {
@@ -265,9 +266,7 @@ func (t *membership) askLeader(ctx context.Context, atMost time.Duration, reques
 	}
 	for deadline := time.Now().Add(homeWaitMax); time.Now().Before(deadline); {
 		for _, id := range (directory{t}).Replicas(request.Shard) {
-			asking, cancel := context.WithTimeout(ctx, atMost)
-			text, err := t.member.Query(asking, id, QueryDatabases, body)
-			if cancel(); err == nil {
+			if text, err := t.member.QueryWithin(ctx, atMost, id, QueryDatabases, body); err == nil {
 				return json.Unmarshal(text, reply)
 			}
 		}
