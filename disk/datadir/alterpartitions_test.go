@@ -110,8 +110,11 @@ func eachPartitionFault(t *testing.T, inject func(m *diotest.FS, call int), chec
 			if got, failed := describePartitions(d); got != change.want || errors.Join(err, failed, d.Close()) != nil {
 				t.Fatalf("%s: %q, want %q; %v, %v", engine, got, change.want, err, failed)
 			}
-			apart := testenv.Scale(71, 1)
-			for call := 1 + i%apart; call <= calls; call += apart {
+			first, apart := 1, 1
+			if !testenv.Long() { // the early calls only prepare the change
+				first, apart = calls/2+4*i, 29
+			}
+			for call := first; call <= calls; call += apart {
 				m, d, _, err := run(call)
 				allowed := []string{change.want}
 				if err != nil {

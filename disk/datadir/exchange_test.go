@@ -110,12 +110,8 @@ func leftOf(d *Dir) string {
 // TestExchangeAfterCrash simulates a power failure while a new table is created and replaces an old one. Afterwards
 // exactly one of the two must exist, with all its rows, and no file of the other may remain.
 func TestExchangeAfterCrash(t *testing.T) {
-	apart := 47 // calls between two crashes
-	if testenv.Long() {
-		apart = 1
-	}
 	for i, engines := range [][2]string{{"MyISAM", "MyISAM"}, {"InnoDB", "MyISAM"}, {"MyISAM", "InnoDB"}, {partitionedKind, "InnoDB"}, {"InnoDB", partitionedKind}, {"InnoDB", "InnoDB"}, {"CSV", "MyISAM"}, {"InnoDB", "CSV"}} {
-		begun := 0
+		begun, filled := 0, 0
 		run := func(m *diotest.FS, stop int) error {
 			d, err := open(m, "", Options{Write: true})
 			if err != nil {
@@ -136,6 +132,7 @@ func TestExchangeAfterCrash(t *testing.T) {
 			if err != nil {
 				return err
 			}
+			filled = m.Calls() - begun
 			return d.Replace(old, by)
 		}
 		m := diotest.New()
@@ -143,7 +140,11 @@ func TestExchangeAfterCrash(t *testing.T) {
 			t.Fatal(err)
 		}
 		calls, tears := m.Calls()-begun, diotest.Tears(1)
-		for stop := 1 + i%apart; stop <= calls; stop += apart {
+		first, apart := 1, 1
+		if !testenv.Long() { // only crashes within Replace
+			first, apart = filled+1+i, 29
+		}
+		for stop := first; stop <= calls; stop += apart {
 			m := diotest.New()
 			if err := run(m, stop); err == nil {
 				continue

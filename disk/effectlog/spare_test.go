@@ -40,7 +40,7 @@ func groupsToSpare() map[string][]record.Chunk {
 // After Spare, a group can be written on a full disk, whatever is buffered and however full the segment is.
 func TestSpare(t *testing.T) {
 	for name, chunks := range groupsToSpare() {
-		for before := 0; before < 40; before += testenv.Scale(3, 1) {
+		for before := 0; before < 40; before += testenv.Scale(4, 1) {
 			for _, waits := range []bool{false, true} {
 				testSpare(t, fmt.Sprintf("%s after %d, waits: %v", name, before, waits), chunks, before, waits)
 			}

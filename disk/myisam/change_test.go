@@ -72,7 +72,8 @@ func TestChanges(t *testing.T) {
 		t.Fatal(err)
 	}
 	model := map[int][][]byte{}
-	for step := range testenv.Scale(6000, 12000) {
+	steps := testenv.Scale(6000, 12000)
+	for step := range steps {
 		a := r.IntN(2500)
 		have := find(t, rows, a)
 		if (have != nil) != (model[a] != nil) {
@@ -83,7 +84,7 @@ func TestChanges(t *testing.T) {
 		case have == nil:
 			err = tx.Insert(rows, values)
 			model[a] = values
-		case step%3 == 0 || step > 9000: // few rows remain at the end
+		case step%3 == 0 || step > steps*3/4: // few rows remain at the end
 			err = tx.Delete(rows, have)
 			delete(model, a)
 		case step%3 == 1:

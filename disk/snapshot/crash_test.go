@@ -104,11 +104,11 @@ func TestEachCallFails(t *testing.T) {
 	before := whole.Calls()
 	must(t, second(session(whole, 3, 3)))
 	calls := whole.Calls() - before
-	stride := 1
+	first := 1
 	if !testenv.Long() || invariant.On {
-		stride = 4
+		first = calls - 5 // the calls that sync and publish the snapshot
 	}
-	for n := 1; n <= calls; n += stride {
+	for n := first; n <= calls; n++ {
 		disk := diotest.New()
 		must(t, second(session(disk, 1, 2)))
 		count := 0
