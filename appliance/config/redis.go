@@ -186,7 +186,7 @@ func readRedis(set *conf.Set, args []string, stdin io.Reader) *Exit {
 	for _, a := range args {
 		switch {
 		case a == "-":
-			data, err := configfiles.Read(configfiles.StandardInput, func(string) ([]byte, error) { return io.ReadAll(io.LimitReader(stdin, fileMax)) })
+			data, err := configfiles.Read(configfiles.StandardInput, func(string) ([]byte, error) { return io.ReadAll(stdin) })
 			if err == nil {
 				err = set.Read("standard input", data)
 			}
