@@ -73,7 +73,7 @@ func TestCrashAtEveryWrite(t *testing.T) {
 	random := rand.New(rand.NewPCG(testenv.Seed(t), 1))
 	for _, role := range []string{"leader", "follower", "only replica"} {
 		t.Run(role, func(t *testing.T) {
-			size, stride := 3, testenv.Scale(90, 1)
+			size, stride := 3, testenv.Scale(40, 1)
 			if role == "only replica" {
 				size = 1
 			}

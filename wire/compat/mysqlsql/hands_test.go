@@ -33,7 +33,7 @@ func TestAlternatingWithMySQL(t *testing.T) {
 	options := []string{"--innodb-file-per-table", "--innodb-file-format=Barracuda", clean}
 	r := rand.New(rand.NewPCG(testenv.Seed(t), 7))
 	judge := mysqld.Start(t, dirs[0], options...)
-	hands := 2 * testenv.Scale(1, 3) // MySQL has the last turn
+	hands := 2 * testenv.Scale(2, 3) // MySQL has the last turn
 	for hand := range hands {
 		statements := work(r, hand)
 		other := judge
