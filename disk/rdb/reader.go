@@ -158,6 +158,9 @@ func (r *Reader) Skip() error { return r.put(target{}) }
 func (r *Reader) Restore(s *object.Space) error {
 	s.Remove(r.Name)
 	err := r.put(target{space: s, name: r.Name, atMS: r.ExpiresAtMS})
+	if err == nil {
+		err = s.Save(r.Name) // SetIdle and Unlock would drop this error
+	}
 	if err == nil && r.IdleMS > 0 {
 		s.SetIdle(r.Name, r.IdleMS)
 	}
