@@ -188,6 +188,9 @@ func (p *process) exitIfAbandoned(abandoned, served <-chan struct{}) {
 		p.log.Warn("the node did not stop cleanly", "error", err)
 	}
 	p.removePIDFile()
+	if errors.Is(err, errTables) {
+		os.Exit(config.ExitFailure)
+	}
 	os.Exit(config.ExitOK)
 }
 
@@ -399,7 +402,7 @@ func (p *process) stop() int {
 				n.log.Info("stopped", "uptime", time.Since(n.started).Round(time.Millisecond).String(), "items", items,
 					"connections", transport.CurrentConnections, "connections_total", transport.TotalConnections)
 			}
-			if errors.Is(err, ErrSave) || errors.Is(err, ErrPersist) || p.failed != nil {
+			if errors.Is(err, ErrSave) || errors.Is(err, ErrPersist) || errors.Is(err, errTables) || p.failed != nil {
 				return config.ExitFailure
 			}
 			return config.ExitOK

@@ -3,6 +3,7 @@ package appliance
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"path"
@@ -61,13 +62,25 @@ func (s shardServer) Assemble(shard int, dir *datadir.Dir) (sqlproxy.Engine, fun
 // closeMySQL ends the clients' connections, and then closes the tables.
 func (n *Node) closeMySQL() error {
 	if n.shards == nil {
-		return n.mysql.Close()
+		return n.closeTables()
 	}
 	if stop := n.logins.stopAsking; stop != nil {
 		stop()
 	}
 	n.shards.Halt()
-	return cmp.Or(n.mysql.Close(), n.shards.Close())
+	return cmp.Or(n.closeTables(), n.shards.Close())
+}
+
+// errTables means that the node's own data directory was not closed cleanly. Closing syncs the tables without
+// transactions, so their latest changes may be lost. A replica's directory has the Raft log instead.
+var errTables = errors.New("MySQL's data directory")
+
+// closeTables closes MySQL's connections and the node's own data directory.
+func (n *Node) closeTables() error {
+	if err := n.mysql.Close(); err != nil {
+		return fmt.Errorf("%w: %w", errTables, err)
+	}
+	return nil
 }
 
 // keyCheckTimeout limits the time for comparing a node's keys, in addition to the time for scanning them.

@@ -33,7 +33,8 @@ tab completion. Results are printed as tables, CSV, or JSON with one object per 
 export writes them. Warnings go to standard error. A script must be in UTF-8 or UTF-16, or name
 its character set with SET NAMES.
 
-Exit code: 0 all statements ran, 1 a statement failed and the rest did not run, 64 wrong arguments.`
+Exit code: 0 all statements ran, 1 a statement failed and the rest did not run, or the directory
+could not be written when it was closed, 64 wrong arguments.`
 
 // sqlOptions are the flags of `panda sql`.
 type sqlOptions struct {
@@ -80,7 +81,7 @@ func newSQL(code *int, stderr io.Writer) *cobra.Command {
 	return c
 }
 
-func (o *sqlOptions) run(where string, in io.Reader, out, stderr io.Writer) error {
+func (o *sqlOptions) run(where string, in io.Reader, out, stderr io.Writer) (err error) {
 	if !slices.Contains(sqlshell.Formats, o.format) {
 		return fmt.Errorf("%w: --format must be table, csv or json, not %q", errUsage, o.format)
 	}
@@ -94,7 +95,13 @@ func (o *sqlOptions) run(where string, in io.Reader, out, stderr io.Writer) erro
 	if err != nil {
 		return err
 	}
-	defer end()
+	defer func() {
+		if failed := end(); failed != nil && err == nil {
+			err = fmt.Errorf("the statements have run, but the directory was not closed cleanly: %w", failed)
+		} else if failed != nil {
+			fmt.Fprintln(stderr, "panda: sql:", failed)
+		}
+	}()
 	var t *sqlshell.Terminal
 	if file, ok := out.(*os.File); ok && o.execute == "" {
 		if from, ok := in.(*os.File); ok {
@@ -192,28 +199,31 @@ const sqlPort = "3306"
 
 // sqlServer resolves the command's WHERE argument to an address. The caller must call the returned function when it has
 // finished.
-func sqlServer(where string) (network, address string, end func(), err error) {
+func sqlServer(where string) (network, address string, end func() error, err error) {
 	info, err := os.Stat(where)
 	switch {
 	case where == "" && os.Geteuid() == 0 && serviceAnswers():
-		return "unix", config.ServiceSocket, func() {}, nil
+		return "unix", config.ServiceSocket, keepServer, nil
 	case where == "":
-		return "tcp", net.JoinHostPort("127.0.0.1", sqlPort), func() {}, nil
+		return "tcp", net.JoinHostPort("127.0.0.1", sqlPort), keepServer, nil
 	case err == nil && info.Mode()&os.ModeSocket != 0:
-		return "unix", where, func() {}, nil
+		return "unix", where, keepServer, nil
 	case err == nil && info.IsDir():
 		return serveFolder(where)
 	case strings.Contains(where, "/"):
 		return "", "", nil, fmt.Errorf("%s is neither a data directory nor a socket", where)
 	}
 	if _, _, err := net.SplitHostPort(where); err == nil {
-		return "tcp", where, func() {}, nil
+		return "tcp", where, keepServer, nil
 	}
-	return "tcp", net.JoinHostPort(strings.Trim(where, "[]"), sqlPort), func() {}, nil
+	return "tcp", net.JoinHostPort(strings.Trim(where, "[]"), sqlPort), keepServer, nil
 }
 
+// keepServer ends the use of a server that this command has not started.
+func keepServer() error { return nil }
+
 // serveFolder serves a data directory on a socket that only the current user can access.
-func serveFolder(dir string) (network, address string, end func(), err error) {
+func serveFolder(dir string) (network, address string, end func() error, err error) {
 	folder, err := os.MkdirTemp("", "panda-sql")
 	if err != nil {
 		return "", "", nil, err
@@ -234,10 +244,8 @@ func serveFolder(dir string) (network, address string, end func(), err error) {
 		os.RemoveAll(folder)
 		return "", "", nil, err
 	}
-	return "unix", socket, func() {
-		if err := server.Close(); err != nil {
-			fmt.Fprintln(os.Stderr, "panda: sql:", err)
-		}
-		os.RemoveAll(folder)
+	return "unix", socket, func() error {
+		defer os.RemoveAll(folder)
+		return server.Close()
 	}, nil
 }
