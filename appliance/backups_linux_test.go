@@ -13,7 +13,7 @@ import (
 
 // In containers that share a network, another server may already have taken the first of the two socket names.
 func TestBackupOfANodeWhoseSocketNameIsTaken(t *testing.T) {
-	testenv.LongOnly(t)
+	testenv.Slow(t)
 	node := exec.Command("sh", "-c", `read go; exec "$@"`, "sh", program(t, "panda"), "serve", "--config", os.DevNull, "--admin", "", "--listen", ports.Address(t), "--redis-listen", ports.Address(t))
 	start, err := node.StdinPipe()
 	if err != nil {

@@ -51,7 +51,7 @@ func TestFailedStartWithSmallLimitLosesNothing(t *testing.T) {
 
 // A client cannot delete an item that recovery has evicted, so the item must not return when there is room again.
 func TestItemsEvictedByRecoveryDoNotReturn(t *testing.T) {
-	testenv.LongOnly(t)
+	testenv.Slow(t)
 	const count = 6000
 	flash := []string{"memory.limit", "16MB", "flash.page_size", "2MB", "flash.files", filepath.Join(t.TempDir(), "flash") + ":16MB"}
 	for _, small := range [][]string{{"memory.limit", "4MB"}, flash} {

@@ -319,6 +319,7 @@ func binaryRequest(rng *rand.Rand) []byte {
 
 // TestAwayNode checks requests for a key whose owner is unreachable.
 func TestAwayNode(t *testing.T) {
+	testenv.Slow(t)
 	nodes := startCopies(t, 2, 1)
 	end(t, nodes[1])
 	c := dial(t, nodes[0].Addrs()[0])
@@ -576,7 +577,7 @@ func TestRedisFlushesOneNode(t *testing.T) {
 
 // TestLongValueIsCopied replicates a value that is larger than the queue limit for a node.
 func TestLongValueIsCopied(t *testing.T) {
-	testenv.LongOnly(t)
+	testenv.Slow(t)
 	var nodes []*Node
 	for i := range 2 {
 		nodes = append(nodes, startMember(t, fmt.Sprint("host", i), "redis.listen", ports.Address(t), "memory.limit", "400M"))

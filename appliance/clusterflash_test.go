@@ -4,11 +4,13 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/pandabeardb/panda/internal/testenv"
 	"github.com/pandabeardb/panda/slab"
 )
 
 // TestValuesOnFlashReachNewReplica also checks that anti-entropy accepts a replica that has the values in memory.
 func TestValuesOnFlashReachNewReplica(t *testing.T) {
+	testenv.Slow(t)
 	first := startMember(t, "host0", "flash.files", filepath.Join(t.TempDir(), "flash")+":64MB")
 	first.store.SetTierRules(slab.TierRules{})
 	if err := first.member.Init(2); err != nil {

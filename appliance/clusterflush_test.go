@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"testing"
 	"time"
+
+	"github.com/pandabeardb/panda/internal/testenv"
 )
 
 // Only the owner flushes here. A replica's own flush has no effect either if the items reach the replica afterwards.
@@ -24,6 +26,7 @@ func TestFlushOfSeparateKeysReachesReplicas(t *testing.T) {
 }
 
 func TestDelayedFlushReachesANodeThatJoins(t *testing.T) {
+	testenv.Slow(t)
 	nodes := append(startCluster(t, 1), startMember(t, "late"))
 	at := time.Now().Add(time.Hour).Unix()
 	exchange(t, dial(t, nodes[0].Addrs()[0]), fmt.Sprintf("flush_all %d\r\n", at), "OK\r\n")

@@ -22,7 +22,7 @@ import (
 
 // TestClusterIsStoppedAndStarted checks that a cluster with data folders keeps all keys, whichever node stored them.
 func TestClusterIsStoppedAndStarted(t *testing.T) {
-	testenv.LongOnly(t)
+	testenv.Slow(t)
 	var nodes []*Node
 	for _, host := range []string{"host0", "host1"} {
 		nodes = append(nodes, startMember(t, host, "cluster.level", "quorum", "persist.mode", "log", "persist.folder", t.TempDir()))
@@ -116,7 +116,7 @@ func TestClusterAfterAPowerFailure(t *testing.T) {
 // TestHostLostAfterPowerFailure checks a power failure after which one host does not return. Once the operator removes that
 // node, the other nodes must have the removed node's keys.
 func TestHostLostAfterPowerFailure(t *testing.T) {
-	testenv.LongOnly(t)
+	testenv.Slow(t)
 	nodes := launchKept(t, "one")
 	storeKeys(t, nodes[0], "y")
 	untilEqual(t, nodes[0])
@@ -134,7 +134,7 @@ func TestHostLostAfterPowerFailure(t *testing.T) {
 // A node that has lost keys must not overwrite their replicas after a power failure. It is started twice, because its
 // directory looks intact after the first start.
 func TestIncompleteFolderYieldsToReplicas(t *testing.T) {
-	testenv.LongOnly(t)
+	testenv.Slow(t)
 	for _, isDamaged := range []bool{true, false} {
 		nodes := launchKept(t, "quorum")
 		ends, n := powerFails(t, nodes), nodes[0]

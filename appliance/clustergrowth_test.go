@@ -199,7 +199,7 @@ func startPymemcache(t *testing.T, addresses ...string) (end func()) {
 // TestGrowthUnderLoad checks that clients get no errors when a node joins or leaves. It also measures their latency
 // meanwhile.
 func TestGrowthUnderLoad(t *testing.T) {
-	testenv.LongOnly(t)
+	testenv.Slow(t)
 	items := testenv.Scale(20_000, 2_000_000)
 	nodes := launchCluster(t, "--memory", "1GB")
 	storeItems(t, nodes[0], items)

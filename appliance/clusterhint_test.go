@@ -174,6 +174,7 @@ func TestHintsBringANodeUpToDate(t *testing.T) {
 
 // TestDifferentReplicasAreCopied checks that data missing from a replica is detected and repaired.
 func TestDifferentReplicasAreCopied(t *testing.T) {
+	testenv.Slow(t)
 	nodes := startCluster(t, 2)
 	c := dial(t, nodes[0].Addrs()[0])
 	var set strings.Builder

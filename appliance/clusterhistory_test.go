@@ -155,7 +155,7 @@ func TestQuorumIsLinearizable(t *testing.T) {
 		})
 	})
 	t.Run("stopped", func(t *testing.T) {
-		testenv.LongOnly(t)
+		testenv.Slow(t)
 		checkHistory(t, []int{0, 1, 2}, func(victim *clusterProcess) {
 			victim.Process.Signal(syscall.SIGSTOP)
 			<-time.After(8 * time.Second) // others take over

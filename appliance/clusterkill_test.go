@@ -80,6 +80,7 @@ func untilCopied(t *testing.T, n *clusterProcess) {
 
 // TestQuorumLosesNothing checks that every acknowledged write survives when the key's owner is killed.
 func TestQuorumLosesNothing(t *testing.T) {
+	testenv.Slow(t)
 	nodes := launchCluster(t, "--set", "cluster.level=quorum")
 	address, err := net.ResolveTCPAddr("tcp", nodes[2].clients)
 	if err != nil {
@@ -123,6 +124,7 @@ func TestQuorumLosesNothing(t *testing.T) {
 // TestKilledOwners kills a node, which may be the leader. Clients of another node must wait only briefly, get no error,
 // and lose only the very last changes.
 func TestKilledOwners(t *testing.T) {
+	testenv.Slow(t)
 	nodes := launchCluster(t)
 	const keys = 1000
 	var set, get, want strings.Builder
@@ -306,7 +308,7 @@ func TestFailoverIsShort(t *testing.T) {
 // TestKeyChangesWhileAway rotates the gossip key while a node is down. The node must then use its certificate to
 // get the new key.
 func TestKeyChangesWhileAway(t *testing.T) {
-	testenv.LongOnly(t)
+	testenv.Slow(t)
 	nodes := launchCluster(t, "--set", "cluster.tls=on")
 	nodes[2].Process.Kill()
 	nodes[2].exit(t)

@@ -45,7 +45,7 @@ func TestJoiningNodeDropsItsKeys(t *testing.T) {
 // TestStaleValuesDoNotReappear permanently kills the node with the newest values. Stale values from a previous owner of the
 // slots must not reappear.
 func TestStaleValuesDoNotReappear(t *testing.T) {
-	testenv.LongOnly(t)
+	testenv.Slow(t)
 	nodes := []*Node{startMember(t, "host0"), startMember(t, "host1")}
 	if err := nodes[0].member.Init(1); err != nil {
 		t.Fatal(err)

@@ -9,7 +9,7 @@ import (
 
 // A client that stays connected to a node that has left must not have its writes acknowledged.
 func TestNodeThatHasLeftRefusesWrites(t *testing.T) {
-	testenv.LongOnly(t)
+	testenv.Slow(t)
 	nodes := startRedisPair(t, "")
 	left, c := nodes[1], redisClient(t, nodes[1])
 	wantReply(t, c, ":1", "incr", "a")

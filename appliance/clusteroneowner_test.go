@@ -127,7 +127,7 @@ func TestOneOwnerIsOneServer(t *testing.T) {
 }
 
 func TestRedisToolsInCluster(t *testing.T) {
-	testenv.LongOnly(t)
+	testenv.Slow(t)
 	t.Run("plain clients", func(t *testing.T) {
 		nodes := startRedisPair(t, "")
 		a, b := redisClient(t, nodes[0]), redisClient(t, nodes[1])

@@ -151,7 +151,7 @@ func isAnswered(address, request, want string) bool {
 
 // If a job's reply is delayed in a node that then dies, the job is put back, however long the delay was.
 func TestJobsOutliveTheWorkersNode(t *testing.T) {
-	testenv.LongOnly(t)
+	testenv.Slow(t)
 	nodes, redis := launchOneOwner(t, "quorum")
 	owner, worker := redistest.Connect(t, "tcp", redis[0]), redistest.Connect(t, "tcp", redis[1])
 	owner.Pipeline([]string{"rpush", "done", "taken"}, []string{"brpop", "done", "0"})
@@ -229,6 +229,7 @@ func TestJobsOfClosedWorkersArePutBack(t *testing.T) {
 }
 
 func TestWritesNeedMinCopies(t *testing.T) {
+	testenv.Slow(t)
 	nodes, redis := launchOneOwner(t, "quorum", "--set", "cluster.min_copies=3")
 	testenv.Await(t, "a write", func() bool { return isAnswered(redis[0], "set key value", "+OK") })
 	nodes[2].pause(t)

@@ -13,7 +13,7 @@ import (
 
 // TestUndoClusterCommands checks that an operator can undo cluster commands, including those sent to the wrong node.
 func TestUndoClusterCommands(t *testing.T) {
-	testenv.LongOnly(t)
+	testenv.Slow(t)
 	nodes := []*Node{startMember(t, "host0"), startMember(t, "host1")}
 	first, second := nodes[0].member, nodes[1].member
 	for _, n := range nodes {
@@ -95,7 +95,7 @@ const errLives = "the node to be replaced is alive"
 
 // TestNodeMoves restarts a voter at another address, while the other nodes still look for it at the old one.
 func TestNodeMoves(t *testing.T) {
-	testenv.LongOnly(t)
+	testenv.Slow(t)
 	nodes := startCluster(t, 3)
 	testenv.Await(t, "three voters", func() bool {
 		return len(nodes[0].member.State().Voters) == 3 && len(nodes[2].member.State().Voters) == 3

@@ -90,6 +90,7 @@ func TestRedisGuardsHoldAcrossNodes(t *testing.T) {
 }
 
 func TestImportIntoRedisCluster(t *testing.T) {
+	testenv.Slow(t)
 	nodes := startRedisPair(t, "cluster-enabled yes")
 	original := redistest.Start(t, "--repl-diskless-sync-delay", "0")
 	source := original.Dial()

@@ -34,7 +34,7 @@ func TestScriptsFollowTheirClientAcrossNodes(t *testing.T) {
 }
 
 func TestFunctionsReachNodesThatJoinOrReturn(t *testing.T) {
-	testenv.LongOnly(t)
+	testenv.Slow(t)
 	library := func(name, result string) string {
 		return fmt.Sprintf("#!lua name=%s\nredis.register_function('%[1]s', function() return '%s' end)", name, result)
 	}

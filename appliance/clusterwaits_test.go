@@ -41,6 +41,7 @@ func startRedisCluster(t *testing.T, n int) (nodes []*Node, clients []net.Conn) 
 // TestRedisClientsWaitAtOtherNodes checks that a client can block on a key of another node, even if the key's owner
 // changes meanwhile.
 func TestRedisClientsWaitAtOtherNodes(t *testing.T) {
+	testenv.Slow(t)
 	nodes, clients := startRedisCluster(t, 3)
 	popped := func(key string) string { return fmt.Sprintf("*2\r\n$%d\r\n%s\r\n$1\r\nx\r\n", len(key), key) }
 	for _, n := range nodes {

@@ -188,6 +188,7 @@ func takeRoom(t *testing.T, folder string) {
 
 // TestSnapshotOnFullDisk checks that a requested snapshot frees space on a full disk.
 func TestSnapshotOnFullDisk(t *testing.T) {
+	testenv.Slow(t)
 	folder := mounted(t, "tmpfs", "size=300m")
 	n := startKept(t, folder, silent, "persist.fsync", "always", "persist.snapshot_after", "100GB")
 	defer stop(t, n)

@@ -188,7 +188,7 @@ func TestDatagramsChangeOnlyOwnKeys(t *testing.T) {
 }
 
 func TestDatagramFlushesOnTheOnlyOwner(t *testing.T) {
-	testenv.LongOnly(t)
+	testenv.Slow(t)
 	nodes := startOneOwner(t, "", func(c *redistest.Client) { c.Call("set", "k", "1") }, "memcache.udp_port", "-1")
 	ask := func(n *Node, request string) string { return sendDatagram(t, datagramAddrs(n)[0], request) }
 	testenv.Await(t, "the key on the replica", func() bool { return strings.Contains(ask(nodes[1], "get k\r\n"), "VALUE") })

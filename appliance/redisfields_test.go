@@ -46,7 +46,7 @@ func TestExpiringFieldsOutliveRestarts(t *testing.T) {
 }
 
 func TestExpiringFieldsOutliveTheirOwner(t *testing.T) {
-	testenv.LongOnly(t)
+	testenv.Slow(t)
 	nodes := startOneOwner(t, "", func(*redistest.Client) {}, "cluster.level", "quorum")
 	storeExpiringFields(t, redisClient(t, nodes[0]))
 	if n := nodes[1].objects.ExpiredFields.Load() + nodes[2].objects.ExpiredFields.Load(); n != 0 {

@@ -15,6 +15,7 @@ import (
 )
 
 func TestInterruptedLoadOutlastsARestart(t *testing.T) {
+	testenv.Slow(t)
 	master := startSettings(t, "redis.listen", ports.Address(t))
 	redisClient(t, master).Call("mset", "a", "1", "b", "2")
 	for _, kept := range [][]string{{"persist.mode", "log"}, {"persist.mode", "snapshot"}, {"persist.mode", "log", "memory.file", filepath.Join(t.TempDir(), "memory")}} {

@@ -21,7 +21,7 @@ func storedValue(n *Node, db int, key string) (value string) {
 
 // A replica that restored its copy would discard the owner's next change.
 func TestReloadLeavesReplicasAlone(t *testing.T) {
-	testenv.LongOnly(t)
+	testenv.Slow(t)
 	for _, mode := range []string{"off", "snapshot"} {
 		var nodes []*Node
 		for i := range 2 {

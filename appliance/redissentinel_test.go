@@ -86,6 +86,7 @@ func TestSentinel(t *testing.T) {
 
 // In a cluster with one owner, every node gives Sentinel clients the owner's address, and announces a new owner.
 func TestNodesAnswerAsSentinels(t *testing.T) {
+	testenv.Slow(t)
 	nodes := startOneOwner(t, "", func(*redistest.Client) {}, "cluster.sentinel_listen", "127.0.0.1:0", "cluster.sentinel_master", "jobs")
 	port := func(n *Node) string { return fmt.Sprint(redisAddr(n).(*net.TCPAddr).Port) }
 	var clients []*redistest.Client

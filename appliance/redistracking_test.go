@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/pandabeardb/panda/cluster/route"
+	"github.com/pandabeardb/panda/internal/testenv"
 )
 
 // keyOwnedBy returns a key whose slot a node owns.
@@ -22,6 +23,7 @@ func keyOwnedBy(n *Node) string {
 
 // A client must never keep a value whose changes its node cannot see.
 func TestTrackingInACluster(t *testing.T) {
+	testenv.Slow(t)
 	nodes := startRedisPair(t, "")
 	here, away := keyOwnedBy(nodes[0]), keyOwnedBy(nodes[1])
 	invalidated := func(key string) string {

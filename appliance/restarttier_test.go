@@ -168,7 +168,7 @@ func TestWarmRestartWithOtherFlash(t *testing.T) {
 
 // TestDamagedFlash checks that damaged values on flash are misses after a warm restart.
 func TestDamagedFlash(t *testing.T) {
-	testenv.LongOnly(t)
+	testenv.Slow(t)
 	w := newWarmFlash(t)
 	w.start(w.args...)
 	w.fill()
@@ -190,6 +190,7 @@ func TestDamagedFlash(t *testing.T) {
 
 // TestCrashWithFlash checks that the cache is empty after a crash, regardless of the flash files.
 func TestCrashWithFlash(t *testing.T) {
+	testenv.Slow(t)
 	w := newWarmFlash(t)
 	w.start(w.args...)
 	w.fill()
@@ -236,7 +237,7 @@ func TestMemoryFileWithLogAndFlash(t *testing.T) {
 
 // The values of a flash file that is no longer listed are recovered from the data folder. A further file loses nothing.
 func TestMemoryFileWithFewerOrMoreFlashFiles(t *testing.T) {
-	testenv.LongOnly(t)
+	testenv.Slow(t)
 	w := newWarmFlash(t)
 	folder, one := t.TempDir(), w.flash+":64m"
 	two := one + "," + w.flash + "2:128m" // the larger file is filled first

@@ -106,7 +106,7 @@ func (c protectedCache) count(end int) int {
 }
 
 func TestOpenRedisEvictsNoProtectedItems(t *testing.T) {
-	testenv.LongOnly(t)
+	testenv.Slow(t)
 	for _, policy := range []string{"allkeys-lru", "noeviction"} {
 		for _, items := range []int{4000, 20_000} { // a cache with room, and a full one
 			n, cache := startProtectedCache(t, policy)

@@ -143,7 +143,7 @@ func TestStartupVariablesAreNotInherited(t *testing.T) {
 // TestHungLoop checks that a hung loop stops the watchdog notifications and fails /healthz, and that both recover with
 // the loop.
 func TestHungLoop(t *testing.T) {
-	testenv.LongOnly(t)
+	testenv.Slow(t)
 	c := serveConfig(t, "loops", "2", "memcache.listen", "127.0.0.1", "memcache.port", "-1", "admin.address", "127.0.0.1:0")
 	log, _ := newLog(new(safeBuffer), "text", config.LogLevel(0))
 	n, err := New(t.Context(), c, log, nil)

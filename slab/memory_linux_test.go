@@ -41,6 +41,7 @@ func procNumber(t *testing.T, file, name string) int64 {
 // TestRealKernelRefusesMemory uses RLIMIT_DATA to imitate overcommit_memory=2 for this process alone. The Go runtime must
 // not be starved.
 func TestRealKernelRefusesMemory(t *testing.T) {
+	testenv.Slow(t)
 	const room = 128 << 20
 	var old unix.Rlimit
 	if err := unix.Getrlimit(unix.RLIMIT_DATA, &old); err != nil {

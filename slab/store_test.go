@@ -344,6 +344,7 @@ func TestFullStoreRefusesOrEvicts(t *testing.T) {
 
 // TestShiftingSizes fills the store with one size after another. Memory must move to the current size.
 func TestShiftingSizes(t *testing.T) {
+	testenv.Slow(t)
 	s := newStore(t, Config{LimitBytes: 8 << 20, Loops: 1, Evict: true})
 	h := s.Handle(0)
 	for round, n := range []int{50, 4000, 100_000, 700, 1 << 20, 50, 20_000} {

@@ -133,7 +133,7 @@ func TestArchiveReportsFailuresAndDamage(t *testing.T) {
 
 // Tables on a disk that is not mounted start empty, and must not replace the real ones in the archive.
 func TestArchiveKnowsItsSeparateTables(t *testing.T) {
-	testenv.LongOnly(t)
+	testenv.Slow(t)
 	t.Parallel()
 	root := t.TempDir()
 	args := []string{"--data", root + "/keys", "--mysql-datadir", root + "/mysql/", "--archive", root + "/archive"}
@@ -166,6 +166,7 @@ func TestArchiveDeletesOnlyWhatHasExpired(t *testing.T) {
 }
 
 func TestArchiveHasTheKeysOfADowntime(t *testing.T) {
+	testenv.Slow(t)
 	t.Parallel()
 	root := t.TempDir()
 	n := startNode(t, "--data", root+"/data", "--fsync", "always", "--archive", root+"/archive")
@@ -220,7 +221,7 @@ func TestArchiveRecoversFromUnloggedChanges(t *testing.T) {
 }
 
 func TestArchiveRefusesAPartThatWasNotRestored(t *testing.T) {
-	testenv.LongOnly(t)
+	testenv.Slow(t)
 	t.Parallel()
 	root := t.TempDir()
 	n := startNode(t, "--data", root+"/data", "--mysql", "--archive", root+"/archive")

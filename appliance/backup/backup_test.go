@@ -248,7 +248,7 @@ func startCluster(t *testing.T, size int, initFlags ...string) (nodes []*node) {
 }
 
 func TestClusterIsRestoredAtAnotherSize(t *testing.T) {
-	testenv.LongOnly(t)
+	testenv.Slow(t)
 	dir := filepath.Join(t.TempDir(), "backup")
 	three := startCluster(t, 3)
 	fillKeys(three[0])

@@ -46,7 +46,7 @@ func (n *node) awaitStatus(text string) {
 }
 
 func TestNodeThatHasLeftArchivesNoKeys(t *testing.T) {
-	testenv.LongOnly(t)
+	testenv.Slow(t)
 	t.Parallel()
 	root := t.TempDir()
 	at := func(name string) string { return filepath.Join(root, name) }

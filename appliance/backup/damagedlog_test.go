@@ -23,6 +23,7 @@ func flipAfter(t *testing.T, name, text string) {
 }
 
 func TestUntilRefusesADamagedLog(t *testing.T) {
+	testenv.Slow(t)
 	t.Parallel()
 	s := startLogging(t, "--binlog-format=ROW")
 	s.Must("CREATE DATABASE d; CREATE TABLE d.t (v TEXT); INSERT INTO d.t VALUES ('early')")
@@ -45,7 +46,7 @@ func TestUntilRefusesADamagedLog(t *testing.T) {
 
 // A power failure can lose the latest checksums together with a sector in the middle of an event.
 func TestUntilRefusesAHoleWithoutAChecksum(t *testing.T) {
-	testenv.LongOnly(t)
+	testenv.Slow(t)
 	t.Parallel()
 	s := startLogging(t, "--binlog-format=ROW")
 	s.Must("CREATE DATABASE d; CREATE TABLE d.t (v TEXT)")
@@ -104,7 +105,7 @@ func TestArchiveRecoversFromADamagedLog(t *testing.T) {
 }
 
 func TestUntilRefusesAFileThatReplacedALostOne(t *testing.T) {
-	testenv.LongOnly(t)
+	testenv.Slow(t)
 	t.Parallel()
 	s := startLogging(t)
 	s.backUp()

@@ -86,7 +86,7 @@ func editManifest(t *testing.T, dir, from, to string) {
 }
 
 func TestUntilTellsCrashesFromIncompleteCopies(t *testing.T) {
-	testenv.LongOnly(t)
+	testenv.Slow(t)
 	t.Parallel()
 	s := startLogging(t, "--binlog-format=ROW")
 	s.Must("CREATE DATABASE d; CREATE TABLE d.t (n INT PRIMARY KEY)")
@@ -178,6 +178,7 @@ func TestUntilRepeatsStatementsAsTheyRan(t *testing.T) {
 }
 
 func TestUntilNoticesThatARestartUndidSetGlobal(t *testing.T) {
+	testenv.Slow(t)
 	t.Parallel()
 	s := startLogging(t, "--binlog-format=ROW")
 	s.Must("SET GLOBAL automatic_sp_privileges = 0")
@@ -189,7 +190,7 @@ func TestUntilNoticesThatARestartUndidSetGlobal(t *testing.T) {
 }
 
 func TestUntilDoesNotDependOnGlobalStopwords(t *testing.T) {
-	testenv.LongOnly(t)
+	testenv.Slow(t)
 	t.Parallel()
 	s := startLogging(t, "--panda-mysql-version=8.4")
 	s.Must("CREATE DATABASE d; SET GLOBAL innodb_ft_enable_stopword = OFF")
@@ -213,7 +214,7 @@ func TestUntilDoesNotDependOnGlobalStopwords(t *testing.T) {
 }
 
 func TestUntilNoticesWhatHappenedAtARestart(t *testing.T) {
-	testenv.LongOnly(t)
+	testenv.Slow(t)
 	t.Parallel()
 	s := startLogging(t, "--binlog-format=ROW")
 	s.Must("CREATE DATABASE d; CREATE TABLE d.t (n INT PRIMARY KEY)")
@@ -367,7 +368,7 @@ func TestServiceFindsOrRefusesARestoredFolder(t *testing.T) {
 }
 
 func TestUntilRefusesUnloggedChanges(t *testing.T) {
-	testenv.LongOnly(t)
+	testenv.Slow(t)
 	t.Parallel()
 	s := startLogging(t, "--binlog-format=ROW")
 	s.Must("CREATE DATABASE d; USE d; CREATE TABLE t (n INT); CREATE TABLE m (n INT) ENGINE=MyISAM")
@@ -400,7 +401,7 @@ func TestUntilRefusesUnloggedChanges(t *testing.T) {
 }
 
 func TestUntilRefusesDefinitionsThatUseOldTemporaryTables(t *testing.T) {
-	testenv.LongOnly(t)
+	testenv.Slow(t)
 	t.Parallel()
 	s := startLogging(t)
 	s.Must("CREATE DATABASE d; USE d; CREATE TABLE t (n INT); CREATE TEMPORARY TABLE t (v TEXT); CREATE TEMPORARY TABLE unused (n INT)")
@@ -447,6 +448,7 @@ func TestUntilRefusesAStatementFromTheFuture(t *testing.T) {
 }
 
 func TestUntilRepeatsDefinitionsAsTheyRan(t *testing.T) {
+	testenv.Slow(t)
 	t.Parallel()
 	s := startLogging(t, "--panda-mysql-version=8.4")
 	s.backUp()
@@ -510,6 +512,7 @@ func TestAbsentDatabaseIsNotGivenUp(t *testing.T) {
 }
 
 func TestRestoreLeavesPreparedBranchToTheLog(t *testing.T) {
+	testenv.Slow(t)
 	t.Parallel()
 	s := startLogging(t, "--binlog-format=ROW")
 	s.Must("CREATE DATABASE d; USE d; CREATE TABLE t (n INT PRIMARY KEY); XA START 'x'; INSERT t VALUES (1); XA END 'x'; XA PREPARE 'x'")

@@ -85,7 +85,7 @@ func TestRestoreOfBackupWithCopiedTablespace(t *testing.T) {
 }
 
 func TestArchiveRefusesACopyOfItsData(t *testing.T) {
-	testenv.LongOnly(t)
+	testenv.Slow(t)
 	t.Parallel()
 	root := t.TempDir()
 	n := startNode(t, "--data", root+"/data", "--mysql", "--archive", root+"/archive")

@@ -43,6 +43,7 @@ func wantGapsAreRefusals(t *testing.T, archive string) {
 }
 
 func TestVerifyTellsALostCopyFromAGap(t *testing.T) {
+	testenv.Slow(t)
 	t.Parallel()
 	root := t.TempDir()
 	archive := root + "/archive"

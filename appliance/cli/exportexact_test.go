@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/pandabeardb/panda/internal/testenv"
 	"github.com/pandabeardb/panda/wire/compat/mysqld"
 )
 
@@ -34,6 +35,7 @@ func expectSameAfterLoad(t *testing.T, dir string, s *mysqld.Server, queries []s
 }
 
 func TestExportKeepsValues(t *testing.T) {
+	testenv.Slow(t)
 	dir := mysqld.NewDir(t)
 	s := mysqld.Start(t, dir)
 	s.Must("set names utf8, sql_mode = ''; create database d; use d")

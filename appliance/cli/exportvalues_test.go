@@ -14,7 +14,7 @@ import (
 
 // TestExportKeepsMeanings compares what the usual text of a value or a view does not show.
 func TestExportKeepsMeanings(t *testing.T) {
-	testenv.LongOnly(t)
+	testenv.Slow(t)
 	const (
 		common = "create database d; use d; create table z (d double, f float); insert into z values (-0e0, -0e0), (0, 0);" +
 			"set names latin1 collate latin1_bin; create view a as select '\xe9' = '\xc9' q, hex('\xe9') h; create view b as select 'a' = 'A' `\xe9`;" +

@@ -23,7 +23,7 @@ func expectOutput(t *testing.T, wantCode int, want string, args ...string) strin
 }
 
 func TestCheckAndExportReportLostFiles(t *testing.T) {
-	testenv.LongOnly(t)
+	testenv.Slow(t)
 	intact := mysqld.NewDir(t)
 	s := mysqld.Start(t, intact, "--innodb-file-per-table")
 	s.Must("create database d; use d; create table i (a int) engine=innodb; create table m (a int) engine=myisam; insert into m values (1)")

@@ -100,7 +100,7 @@ func testBench(t *testing.T, d *demotest.Demo) {
 
 // TestCluster checks that SQL sees every key once, although each key has two replicas and a scan takes several pages.
 func TestCluster(t *testing.T) {
-	testenv.LongOnly(t)
+	testenv.Slow(t)
 	d := demotest.Start(t, "--nodes", "3", "--no-load")
 	redis := redistest.Connect(t, "tcp", d.Addresses["redis"])
 	var sets [][]string

@@ -8,7 +8,7 @@ import (
 )
 
 func TestImportThatLosesItsLock(t *testing.T) {
-	testenv.LongOnly(t)
+	testenv.Slow(t)
 	p := newPair(t)
 	slow := p.config
 	slow.RowsPerSecond, slow.Connections = 1, 1

@@ -11,7 +11,7 @@ import (
 )
 
 func TestUnusedMembersAreChecked(t *testing.T) {
-	testenv.LongOnly(t)
+	testenv.Slow(t)
 	p := pairWith(t, mysqld.Start(t, mysqld.NewDir(t), masterOptions(t)...))
 	p.source.Must("CREATE DATABASE shop CHARSET utf8mb4; USE shop; CREATE TABLE a (e ENUM('x', 0xF09F90BC)); CREATE TABLE b (s SET('x?', 0xF09F90BC)); " +
 		"CREATE TABLE c (e ENUM(0x8740)) CHARSET sjis; INSERT INTO c VALUES (1); " +

@@ -8,7 +8,7 @@ import (
 )
 
 func TestImportIgnoresGlobalSettings(t *testing.T) {
-	testenv.LongOnly(t)
+	testenv.Slow(t)
 	for _, setting := range []string{"completion_type = 'RELEASE'", "sql_require_primary_key = ON"} {
 		t.Run(setting, func(t *testing.T) {
 			p := pairWith(t, mysqld.StartPanda(t, t.TempDir(), "--innodb-flush-log-at-trx-commit=2"))

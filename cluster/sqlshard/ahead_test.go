@@ -339,7 +339,7 @@ func TestPreparedCopyWithoutAKeyFollowsCascades(t *testing.T) {
 }
 
 func TestPreparedCopyFollowsMoreCascadesThanFitInMemory(t *testing.T) {
-	testenv.LongOnly(t)
+	testenv.Slow(t)
 	for name, key := range map[string]string{"key": "PRIMARY KEY", "keyless": ""} {
 		t.Run(name, func(t *testing.T) {
 			simulate(t, 2, func(c *cluster) {

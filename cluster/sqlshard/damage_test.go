@@ -30,7 +30,7 @@ func (c *cluster) lose(n *node, name string, empties bool) {
 }
 
 func TestLeaderWithLostFileHandsOver(t *testing.T) {
-	testenv.LongOnly(t)
+	testenv.Slow(t)
 	for _, k := range []struct {
 		file, statement string
 		empties         bool
@@ -83,7 +83,7 @@ func TestComparisonFindsWhatTheLeaderHasLost(t *testing.T) {
 }
 
 func TestFileThatIsLostWhileItsTableIsOpen(t *testing.T) {
-	testenv.LongOnly(t)
+	testenv.Slow(t)
 	for file, table := range map[string]string{"t.frm": "d.t", "t.TRG": "d.t", "t.ibd": "d.t", "p#P#p1.ibd": "d.p", "w.frm": "d.w"} {
 		simulate(t, 3, func(c *cluster) {
 			c.run(withFiles + "; SELECT * FROM p, w")

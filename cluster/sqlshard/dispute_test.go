@@ -47,7 +47,7 @@ func (c *cluster) disputeAgainstLeader(undone, statement string) {
 }
 
 func TestFollowersPrevailOverTheLeader(t *testing.T) {
-	testenv.LongOnly(t)
+	testenv.Slow(t)
 	for _, k := range conflicts {
 		t.Run(k.name, func(t *testing.T) {
 			simulate(t, 3, func(c *cluster) {

@@ -153,6 +153,7 @@ func TestPartitionChangeIsAtomicInCrash(t *testing.T) {
 // TestPartitionChangeAfterError makes one disk call fail. The state that the table has afterwards must not change at
 // the next start.
 func TestPartitionChangeAfterError(t *testing.T) {
+	testenv.Slow(t)
 	inject := func(m *diotest.FS, call int) {
 		m.Before(func(diotest.Event) error {
 			if call--; call == 0 {

@@ -76,7 +76,7 @@ func (a *appender) check() {
 
 // TestAscendingInserts checks the shortcuts at the end of an index, beyondEnd and lastLeaf, against a set of keys.
 func TestAscendingInserts(t *testing.T) {
-	testenv.LongOnly(t)
+	testenv.Slow(t)
 	for i, format := range []disk.RowFormat{disk.RowFormatCompact, disk.RowFormatRedundant, disk.RowFormatCompressed} {
 		a := &appender{rig: newDeepRig(t, format), r: rand.New(rand.NewPCG(testenv.Seed(t), uint64(i))), committed: map[int]bool{}}
 		for round := range 18 {

@@ -309,7 +309,7 @@ func (w *coldWorkload) expectAfterCrash() {
 
 // No mini-transaction uses the disk under store.writing or the latch, and its repetitions change nothing.
 func TestNoDiskAccessUnderSharedLocks(t *testing.T) {
-	testenv.LongOnly(t)
+	testenv.Slow(t)
 	formats := []disk.RowFormat{disk.RowFormatCompact, disk.RowFormatCompressed, disk.RowFormatDynamic, disk.RowFormatRedundant}
 	for i := range testenv.Scale(3, 12) {
 		log := []string{"local", "", "replicated"}[i%3]
@@ -332,6 +332,7 @@ func TestNoDiskAccessUnderSharedLocks(t *testing.T) {
 
 // Without a page cleaner, commits find the redo log full, too much of it unsynced, or too many pages dirty.
 func TestCommitsMakeRoomWithoutSharedLocks(t *testing.T) {
+	testenv.Slow(t)
 	for _, size := range []LogSize{{FileBytes: 1 << 20}, {FileBytes: 16 << 20}} {
 		folder := diotest.New()
 		if err := errors.Join(Bootstrap(folder, size), folder.MakeFolder("d")); err != nil {

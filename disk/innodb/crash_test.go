@@ -253,6 +253,7 @@ func recoverWithServer(t *testing.T, folder dio.FS, options ...string) (s *mysql
 // TestServerRollsBack crashes the model while some transactions are spilled and some undo logs await purge. Both panda
 // and MySQL must recover the committed rows, and panda must find them again after MySQL has purged.
 func TestServerRollsBack(t *testing.T) {
+	testenv.Slow(t)
 	mysqld.Home(t, "mysql-5.5.9")
 	for i := range uint64(testenv.Scale(1, 24)) {
 		m := newModel(t, testenv.Seed(t)+i)

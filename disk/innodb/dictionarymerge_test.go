@@ -11,6 +11,7 @@ import (
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/innodb/page"
+	"github.com/pandabeardb/panda/internal/testenv"
 )
 
 func (g *rig) namedTable(name string) *disk.Table {
@@ -21,6 +22,7 @@ func (g *rig) namedTable(name string) *disk.Table {
 
 // TestForeignKeysAreReadDuringMerges reads the foreign keys while DDL frees and reuses the dictionary's pages.
 func TestForeignKeysAreReadDuringMerges(t *testing.T) {
+	testenv.Slow(t)
 	g, random := newRig(t), rand.New(rand.NewPCG(3, 4))
 	e, long := g.e, strings.Repeat("x", 50)
 	anyTable := func() *disk.Table { return g.namedTable(fmt.Sprint(long, random.IntN(8))) }

@@ -10,10 +10,12 @@ import (
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/dio/diotest"
+	"github.com/pandabeardb/panda/internal/testenv"
 )
 
 // A value of several redo groups is logged without a shared lock, whatever happens meanwhile.
 func TestLongValueIsLoggedWithoutSharedLocks(t *testing.T) {
+	testenv.Slow(t)
 	value := bytes.Repeat([]byte(deepValue(1)), 2_500_000/700)
 	other := strings.Repeat("o", 50000)
 	for _, meanwhile := range []string{"nothing", "leaf", "allocation", "allocation that cannot wait"} {

@@ -192,6 +192,7 @@ func expectRows(t *testing.T, c disk.Cursor, ids ...int) {
 
 // TestThinnedTreesShrink fills a table and deletes most rows in several orders, while snapshots are being read.
 func TestThinnedTreesShrink(t *testing.T) {
+	testenv.Slow(t)
 	for _, format := range []disk.RowFormat{disk.RowFormatCompact, disk.RowFormatRedundant, disk.RowFormatCompressed} {
 		t.Run(fmt.Sprint(format), func(t *testing.T) {
 			g, random := newDeepRig(t, format), rand.New(rand.NewPCG(testenv.Seed(t), 2))

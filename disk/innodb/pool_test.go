@@ -34,7 +34,7 @@ func (g *rig) widen() *disk.Table {
 // TestMoreChangesThanPool fills the pool with dirty pages before the log is full. All rows must stay readable and
 // writable, and survive a crash.
 func TestMoreChangesThanPool(t *testing.T) {
-	testenv.LongOnly(t)
+	testenv.Slow(t)
 	const count, changes = 5000, 3000 // three rows per page: more pages than the smallest pool has
 	g := newRig(t)
 	table := g.widen()

@@ -14,6 +14,7 @@ import (
 	"github.com/pandabeardb/panda/disk/dio"
 	"github.com/pandabeardb/panda/disk/dio/diotest"
 	"github.com/pandabeardb/panda/internal/invariant"
+	"github.com/pandabeardb/panda/internal/testenv"
 	"github.com/pandabeardb/panda/slab"
 )
 
@@ -286,6 +287,7 @@ func TestLogFailsInSnapshot(t *testing.T) {
 // If a store is full and may not evict, its content still fits after recovery, even after many items were added and
 // removed.
 func TestFullStoreIsRecovered(t *testing.T) {
+	testenv.Slow(t)
 	if invariant.On {
 		t.Skip("SKIP: in a race build the store cannot grow beyond its initial limit, but recovery needs it to when eviction is off")
 	}

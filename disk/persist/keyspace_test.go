@@ -16,6 +16,7 @@ import (
 
 	"github.com/pandabeardb/panda/disk/dio"
 	"github.com/pandabeardb/panda/disk/dio/diotest"
+	"github.com/pandabeardb/panda/internal/testenv"
 	"github.com/pandabeardb/panda/slab"
 	"github.com/pandabeardb/panda/slab/effects"
 )
@@ -411,6 +412,7 @@ func TestManyTokensAreNotReused(t *testing.T) {
 // TestLargeGroup makes one loop delete, touch or replace keys that another loop has set, within a group so large that
 // the log stores it in several parts.
 func TestLargeGroup(t *testing.T) {
+	testenv.Slow(t)
 	disk := diotest.New()
 	c := testConfig(disk, ModeLog, FsyncEverySecond)
 	r := bigRig(t, c)

@@ -15,7 +15,7 @@ import (
 // Overwritten keys make recovery overestimate the item count. The final index must still be as large as for a log that
 // sets each key once.
 func TestRecoveredIndexFits(t *testing.T) {
-	testenv.LongOnly(t)
+	testenv.Slow(t)
 	const keys = 150_000 // their index takes 25 of the arena's runs
 	index := func(times int) int64 {
 		c := testConfig(diotest.New(), ModeLog, FsyncNo)
@@ -78,7 +78,7 @@ func TestEstimateAfterRemovals(t *testing.T) {
 // Data that fitted in memory fits again after recovery from a snapshot with small records followed by records larger
 // than a frame.
 func TestRecoverSmallBeforeLarge(t *testing.T) {
-	testenv.LongOnly(t)
+	testenv.Slow(t)
 	const (
 		limit = 160 << 20 // with less, any index would fit in recovery's extra memory
 		size  = 2_000_001

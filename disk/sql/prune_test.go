@@ -178,7 +178,7 @@ func readPartitions(c *mysqld.Conn, where string) string {
 // TestRowsThatMySQLPlacedAreFound uses tables for which MySQL or an earlier release chooses different partitions than
 // panda does. It looks up, reinserts and updates each of their rows.
 func TestRowsThatMySQLPlacedAreFound(t *testing.T) {
-	testenv.LongOnly(t)
+	testenv.Slow(t)
 	tables := []struct{ definition, values string }{
 		{"(a VARCHAR(9), b INT DEFAULT 1, n INT, PRIMARY KEY (a(3), b)) PARTITION BY KEY () PARTITIONS 5", "'1abc' '2abc' '3abc' '4abc'"},
 		{"(a INT, b INT DEFAULT 1, n INT, PRIMARY KEY (b, a)) PARTITION BY KEY (b, a) PARTITIONS 7", "2 3 4 5 6"},

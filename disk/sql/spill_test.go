@@ -81,7 +81,7 @@ func TestSpilledRecursionComparesDocuments(t *testing.T) {
 
 // TestChangesWithLittleMemory changes more rows than a statement keeps in memory, in each kind of table.
 func TestChangesWithLittleMemory(t *testing.T) {
-	testenv.LongOnly(t)
+	testenv.Slow(t)
 	g := newHouse(t).guest("test")
 	g.run("CREATE TABLE d (n INT)", "")
 	g.run("INSERT INTO d VALUES (0), (1), (2), (3), (4), (5), (6), (7), (8), (9)", "")

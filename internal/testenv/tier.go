@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"testing"
 	"time"
+
+	"github.com/pandabeardb/panda/internal/invariant"
 )
 
 // gateSeed is the seed of every random test in the default tier (`make test`).
@@ -32,6 +34,15 @@ func LongOnly(t testing.TB) {
 	t.Helper()
 	if !Long() {
 		t.Skip("runs in make test-long")
+	}
+}
+
+// Slow is like LongOnly, but also runs the test under the race detector, which `make test-long` uses with the gate's
+// sizes.
+func Slow(t testing.TB) {
+	t.Helper()
+	if !invariant.On {
+		LongOnly(t)
 	}
 }
 

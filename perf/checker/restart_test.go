@@ -51,7 +51,7 @@ func kept(t *testing.T, fsync string, forget bool) (server *peer.Server, again f
 
 // Values, CAS tokens and expiry times survive a restart, and no removed key reappears.
 func TestRestarts(t *testing.T) {
-	testenv.LongOnly(t)
+	testenv.Slow(t)
 	for _, fsync := range []string{"always", "everysec"} {
 		s, again := kept(t, fsync, false)
 		c := config(t, s, lasts(6*time.Second))

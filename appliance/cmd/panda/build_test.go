@@ -13,9 +13,6 @@ import (
 // TestGenericsAreNotCompiledAgain checks the rule of package syncmap on wire/mysql, which reaches all
 // types of a SQL session.
 func TestGenericsAreNotCompiledAgain(t *testing.T) {
-	if os.Getenv("PANDA_TEST_BINARY") != "" {
-		t.Skip("this tree is not built")
-	}
 	testenv.Binary(t) // fills the build cache
 	for _, c := range []struct{ method, user string }{
 		{"github.com/google/btree.(*node[", "./disk/memory"},

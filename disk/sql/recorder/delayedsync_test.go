@@ -26,7 +26,7 @@ const (
 )
 
 func TestDDLWithDelayedSync(t *testing.T) {
-	testenv.LongOnly(t)
+	testenv.Slow(t)
 	for _, c := range []delayedCase{
 		{innoDB, []string{moveToB, "TRUNCATE a"}},
 		{innoDB, []string{"CREATE TABLE c " + innoDB + " SELECT * FROM a"}},

@@ -71,6 +71,7 @@ func expectAnswer(t *testing.T, c *sql.Session, statement, part string) {
 
 // After a power failure at any disk call, an acknowledged step holds, and the branch is whole and logged exactly once.
 func TestPowerFailureAroundPreparedBranch(t *testing.T) {
+	testenv.Slow(t)
 	base, tears := diskWithBranchTables(t), diotest.Tears(testenv.Seed(t))
 	for _, c := range []struct{ end, format string }{{commitBranch, "ROW"}, {commitBranch, "STATEMENT"}, {rollBackBranch, "MIXED"}} {
 		steps, settings := []string{prepareBranch, c.end}, []string{"binlog_format", c.format}

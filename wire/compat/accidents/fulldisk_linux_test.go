@@ -46,7 +46,7 @@ func (s *site) fillDisk() {
 // Even on a full disk, a node starts, answers as before, lets its operator purge the binary log, and then accepts
 // writes again.
 func TestStartOnAFullDisk(t *testing.T) {
-	testenv.LongOnly(t)
+	testenv.Slow(t)
 	if !inOwnMounts(t) {
 		return
 	}

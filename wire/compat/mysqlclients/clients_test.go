@@ -50,8 +50,10 @@ func TestClients(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			home := ""
-			if c.name != "PyMySQL" && c.name != "Django" {
+			if c.name != "PyMySQL" {
 				testenv.LongOnly(t)
+			}
+			if c.name != "PyMySQL" && c.name != "Django" {
 				home = mysqld.Home(t, "mysql-clients")
 			}
 			var original *mysqld.Server

@@ -116,7 +116,7 @@ func TestBackupHoldsAShardThatIsCreatedMeanwhile(t *testing.T) {
 
 // The archive has only the log of a shard that is newer than the full copy. That log also lacks the models of CREATE TABLE … LIKE.
 func TestArchiveRestoresANewShard(t *testing.T) {
-	testenv.LongOnly(t)
+	testenv.Slow(t)
 	archive, data := filepath.Join(t.TempDir(), "archive"), t.TempDir()
 	n := Start(t, Options{Nodes: 1, Loopback: true, Args: func(int) []string {
 		return []string{"--data", data, "--archive", archive, "--mysql-version", "8.4"}
@@ -147,7 +147,7 @@ func TestArchiveRestoresANewShard(t *testing.T) {
 }
 
 func TestRestoredShardsBeforeInit(t *testing.T) {
-	testenv.LongOnly(t)
+	testenv.Slow(t)
 	first := startWithTarget(t, Options{Nodes: 1, Loopback: true}).Nodes[0]
 	first.Must("CREATE TABLE first.t SELECT 7 id")
 	n := startRestored(t, startBackup(t, first)())

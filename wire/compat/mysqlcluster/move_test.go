@@ -111,6 +111,7 @@ func TestMoveKeepsEveryObject(t *testing.T) {
 }
 
 func TestMoveKeepsTableWithoutDefinition(t *testing.T) {
+	testenv.Slow(t)
 	n := startWithTarget(t, Options{Nodes: 1, Loopback: true}).Nodes[0]
 	n.Must("CREATE DATABASE shop; CREATE TABLE shop.t SELECT 7 a")
 	definition := only(t, n, "shard-0-*/data/shop/t.frm")

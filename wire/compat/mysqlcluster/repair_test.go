@@ -69,7 +69,7 @@ func TestRecoveryWithoutAUsableReplica(t *testing.T) {
 }
 
 func TestRepairNeedsForce(t *testing.T) {
-	testenv.LongOnly(t)
+	testenv.Slow(t)
 	c := Start(t, Options{Loopback: true})
 	leader := c.Leader(0)
 	leader.Must("CREATE DATABASE d; CREATE TABLE d.t SELECT 1 v")

@@ -158,6 +158,7 @@ func testDump(t *testing.T, n *Node) {
 }
 
 func TestEventCannotUseAnotherShard(t *testing.T) {
+	testenv.Slow(t)
 	n := startWithTarget(t, Options{Nodes: 1, Loopback: true}).Nodes[0]
 	n.Must("CREATE TABLE first.t (id INT); CREATE DATABASE jobs; CREATE TABLE jobs.log (id SERIAL, result TEXT); SET GLOBAL event_scheduler = ON")
 	n.Must(`CREATE PROCEDURE jobs.run(statement TEXT) BEGIN

@@ -7,12 +7,14 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/pandabeardb/panda/internal/testenv"
 	"github.com/pandabeardb/panda/wire/compat/mysqld"
 )
 
 // MariaDB and panda append to the same ARCHIVE files in turn, and each reads what the other wrote. mysqld 5.5.9 comes
 // without the engine.
 func TestArchive(t *testing.T) {
+	testenv.Slow(t)
 	const columns = `(id int auto_increment primary key, c char(10), b binary(4), u char(100) charset utf8, w char(3) charset ucs2,
 		v varchar(300), x mediumblob, f bit(11), e enum('a','b'), s set('a','b'), d decimal(12,3), at datetime, r double)`
 	const insert = `insert into a.%s values (null, 'ab ', 'x', 'ü', 'é', repeat('v', 280), repeat(md5(7), 9000), 1025, 'b', 'a,b', -1.5, '2011-02-03 04:05:06', 1e30),

@@ -12,6 +12,7 @@ import (
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/datadir"
 	"github.com/pandabeardb/panda/disk/frm"
+	"github.com/pandabeardb/panda/internal/testenv"
 	"github.com/pandabeardb/panda/wire/compat/mysqld"
 )
 
@@ -22,6 +23,7 @@ var autoIncrement = regexp.MustCompile(` AUTO_INCREMENT=\d+`)
 // write to them, and find no damage. The same holds for tables that were renamed or truncated. Dropped tables must
 // be gone.
 func TestDefine(t *testing.T) {
+	testenv.Slow(t)
 	dir := mysqld.NewDir(t)
 	s := mysqld.Start(t, dir, "--innodb-file-per-table", "--innodb-file-format=Barracuda", "--innodb-fast-shutdown=0")
 	s.Must("set names utf8, sql_mode=''; create database d; use d; create table parent (id int primary key, x int, y varchar(5), key (x,y)) engine=innodb")

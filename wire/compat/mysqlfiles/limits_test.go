@@ -18,7 +18,7 @@ const longest = 20 << 20
 
 // TestLimits reads very long values, an empty table, and a table with many rows.
 func TestLimits(t *testing.T) {
-	testenv.LongOnly(t)
+	testenv.Slow(t)
 	many := 1 << 14
 	if testenv.Long() {
 		many = 1 << 20

@@ -43,7 +43,7 @@ const (
 // the limit take locks. The limit therefore holds at REPEATABLE READ and above, although each transaction has an older
 // snapshot.
 func TestGuards(t *testing.T) {
-	testenv.LongOnly(t)
+	testenv.Slow(t)
 	t.Parallel()
 	eachCase(t, storages, func(t *testing.T, s site, st storage, settings string) {
 		settings += "; set session transaction isolation level " + levels[2+strings.Count(settings, "serializable")]
@@ -123,6 +123,7 @@ func (s site) insertRows(t *testing.T, into string, count int, row string) {
 // TestGeneratedIDs inserts batches of rows. Each batch has consecutive IDs, starting with the ID that its client
 // receives, and no reader sees a partial batch.
 func TestGeneratedIDs(t *testing.T) {
+	testenv.Slow(t)
 	t.Parallel()
 	const size = 40
 	forms := []string{
@@ -157,7 +158,7 @@ func TestGeneratedIDs(t *testing.T) {
 // TestLargeTransactions changes a table in transactions that are too large for memory, while small transfers run. Each
 // snapshot has the total 0, and keeps its rows until it ends.
 func TestLargeTransactions(t *testing.T) {
-	testenv.LongOnly(t)
+	testenv.Slow(t)
 	t.Parallel()
 	const rows, everyRow = 1200, "update account set n = n + if(id % 2, $amount, -$amount), pad = repeat(char(97 + $amount), 2500)"
 	large := []string{
@@ -213,7 +214,7 @@ func (c *client) checkSnapshot(rows int) {
 // transaction gets the old rows or an error. TRUNCATE is the exception: as in MySQL, the transaction then finds no
 // rows.
 func TestSnapshotsAndDefinitions(t *testing.T) {
-	testenv.LongOnly(t)
+	testenv.Slow(t)
 	t.Parallel()
 	if *onMySQL {
 		t.Skip("MySQL 5.5.9 finds a copied table empty")

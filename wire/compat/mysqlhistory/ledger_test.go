@@ -138,6 +138,7 @@ func (s site) checkAccounts(t *testing.T, l *ledger) {
 // TestCounters adds to counters with every form of write. Each acknowledged commit must be counted once, and nothing
 // else may be counted.
 func TestCounters(t *testing.T) {
+	testenv.Slow(t)
 	t.Parallel()
 	eachCase(t, storages, func(t *testing.T, s site, st storage, settings string) {
 		l := s.openAccounts(t, st)

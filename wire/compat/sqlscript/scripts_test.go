@@ -27,7 +27,7 @@ func TestScripts(t *testing.T) {
 
 // TestScriptsOnPartitions expects the planner's scripts to give the same answers on partitioned tables.
 func TestScriptsOnPartitions(t *testing.T) {
-	testenv.LongOnly(t)
+	testenv.Slow(t)
 	t.Chdir(sqlPackage + "/planner")
 	RunPartitioned(t, map[string]string{
 		"SELECT * FROM stock": "a failed UPDATE of a MyISAM table keeps its changes to the rows that it read first, and partitions change that order",

@@ -28,7 +28,7 @@ var differentInViews = map[string]string{
 
 // TestScriptsThroughViews expects a view over a query of the scripts to have the query's rows and column types.
 func TestScriptsThroughViews(t *testing.T) {
-	testenv.LongOnly(t)
+	testenv.Slow(t)
 	if *Rewrite {
 		return
 	}
