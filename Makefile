@@ -87,9 +87,11 @@ check: gofmt vet
 # The CI gate. It installs the original servers, and prints the name of each test that cannot run, with the reason. The
 # packages that take longest start first. Naming the binary saves each package the check that it is up to date.
 LONGEST = ./appliance ./wire/compat/...
-test: build peers
+TESTED  = $(CURDIR)/.cache/bin/plain/panda
+test: peers
+	$(GO) build -trimpath -ldflags=-w -o "$(TESTED)" ./appliance/cmd/panda
 	@status=0; \
-	PANDA_TEST_BINARY="$${PANDA_TEST_BINARY:-$(CURDIR)/bin/panda}" $(GOTEST) -count 1 -p 4 -timeout 20m $(LONGEST) ./... || status=1; \
+	PANDA_TEST_BINARY="$${PANDA_TEST_BINARY:-$(TESTED)}" $(GOTEST) -count 1 -p 4 -timeout 20m $(LONGEST) ./... || status=1; \
 	$(MAKE) --no-print-directory race || status=1; \
 	exit $$status
 

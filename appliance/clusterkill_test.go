@@ -124,7 +124,6 @@ func TestQuorumLosesNothing(t *testing.T) {
 // TestKilledOwners kills a node, which may be the leader. Clients of another node must wait only briefly, get no error,
 // and lose only the very last changes.
 func TestKilledOwners(t *testing.T) {
-	testenv.Slow(t)
 	nodes := launchCluster(t)
 	const keys = 1000
 	var set, get, want strings.Builder
@@ -173,7 +172,9 @@ func TestKilledOwners(t *testing.T) {
 // TestLostRack kills a whole rack of a cluster in which each rack has a voter and a copy of every key. Every write
 // acknowledged at level quorum must be readable within six seconds.
 func TestLostRack(t *testing.T) {
-	testenv.LongOnly(t)
+	if !testenv.Bench() {
+		testenv.LongOnly(t)
+	}
 	var nodes []*clusterProcess
 	for i := range 6 {
 		nodes = append(nodes, launchNode(t, fmt.Sprint("host", i), "--set", "cluster.level=quorum", "--set", fmt.Sprint("cluster.rack=", i%3)))
