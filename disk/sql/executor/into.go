@@ -28,7 +28,7 @@ func RunAssigning(ctx *eval.Context, q *planner.Query, assign Assigner, each fun
 	}
 	r := beginRun(ctx, s)
 	defer r.finish()
-	if streamsItems(q) && !s.ItemsFirst {
+	if StreamsRows(q) && !s.ItemsFirst {
 		r.execute(false, store, each)
 		return
 	}
@@ -76,7 +76,7 @@ func (r *selectRun) lateItems() (late []int) {
 // MakeItemsStrict applies strict mode to the chosen items of SELECT … INTO, if they are computed only for the rows of the result.
 func MakeItemsStrict(q *planner.Query, chosen func(item int) bool) {
 	s := q.Selects[0]
-	if q.Union != nil || (!streamsItems(q) || s.ItemsFirst) && (!s.Grouped || len(s.Group) > 0) {
+	if q.Union != nil || (!StreamsRows(q) || s.ItemsFirst) && (!s.Grouped || len(s.Group) > 0) {
 		return
 	}
 	for i := range q.Columns {

@@ -48,7 +48,7 @@ func RunInto(ctx *eval.Context, q *planner.Query, store func(item int, v values.
 		}
 		return ctx.Err == nil
 	}
-	if StreamsRows(q) {
+	if s := q.Selects[0]; StreamsRows(q) && s.Limit == nil && s.Having == nil { // no row is discarded after its values are stored
 		runSelect(ctx, q.Selects[0], false, store, whole)
 		return
 	}
@@ -60,13 +60,9 @@ func RunInto(ctx *eval.Context, q *planner.Query, store func(item int, v values.
 	})
 }
 
-// StreamsRows reports whether RunInto returns each row of a query while the rows of its tables are still current.
+// StreamsRows reports whether a query returns each row as soon as its select list is evaluated, while the rows of its
+// tables are still current.
 func StreamsRows(q *planner.Query) bool {
-	return streamsItems(q) && q.Selects[0].Limit == nil && q.Selects[0].Having == nil
-}
-
-// streamsItems reports whether the select list is evaluated on the rows of the tables, in the order of the result.
-func streamsItems(q *planner.Query) bool {
 	s := q.Selects[0]
 	return q.Union == nil && !s.Grouped && s.Windows == nil && !s.Distinct && !s.UsesTempTable && (len(s.Order) == 0 || s.OrderedByIndex || s.SortsDrivingTable)
 }
