@@ -30,9 +30,9 @@ func (s *Session) execUpdate(q *ast.Update, parameters []values.Value, out Outpu
 		return err
 	}
 	ctx := bindContext(s, &x.Context, p, parameters)
-	changed := make([]*planner.Table, 0, 1)
+	changed, lock := make([]*planner.Table, 0, 1), plan.UpdateLock()
 	for _, set := range plan.Assignments {
-		set.Table.Lock = disk.LockUpdate
+		set.Table.Lock = lock
 		if !slices.Contains(changed, set.Table) {
 			changed = append(changed, set.Table)
 		}

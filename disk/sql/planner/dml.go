@@ -283,6 +283,27 @@ func (s *scope) resolveAssignments(c *ModifyPlan, sets []ast.Set) error {
 	return nil
 }
 
+// UpdateLock returns the lock with which an UPDATE reads its tables. MySQL makes no semi-consistent reads when it sorts
+// the rows, so the UPDATE waits for uncommitted rows that might sort first. It avoids the sort only if ORDER BY is
+// constant, or if a range or a LIMIT lets it follow a primary key that the statement does not modify.
+func (c *ModifyPlan) UpdateLock() disk.LockMode {
+	s, keys := c.Select, 0
+	for _, k := range s.Order {
+		if !s.isPinned(k.Expr) {
+			keys++
+		}
+	}
+	if keys == 0 {
+		return disk.LockUpdate
+	}
+	t := s.Tables[0]
+	primary := t.PrimaryKeyColumns()
+	if s.OrderedByIndex && keys <= len(primary) && (s.Limit != nil || t.Access.Restricted()) && !c.assignsAny(t, primary) {
+		return disk.LockUpdate
+	}
+	return disk.LockExclusive
+}
+
 // UpdatesDuringScan reports whether MySQL 5.5 updates rows as it finds them. It does so for a single table, unless
 // the update changes the scan order.
 func (c *ModifyPlan) UpdatesDuringScan() bool {

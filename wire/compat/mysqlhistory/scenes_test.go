@@ -165,6 +165,28 @@ func TestScenes(t *testing.T) {
 	}
 }
 
+// At READ COMMITTED, an UPDATE skips the new row of another transaction, unless it sorts its rows.
+func TestOrderedUpdateMeetsNewRow(t *testing.T) {
+	t.Parallel()
+	stages := startPair(t)
+	for _, statement := range []string{
+		"update t set k=9 where v>0 limit 1",
+		"update t set k=9 where v>0 order by v limit 1",
+		"update t set k=9 where v>0 order by v",
+		"update t set k=9 where v>0 order by id, v limit 1",
+		"update t set k=9 where v>0 order by id limit 1",
+		"update t set k=9 where v>0 order by id",
+		"update t set k=9 where id<25 order by id",
+		"update t set k=9 where id<25 order by v limit 1",
+		"update t set k=9 where v=100 order by v",
+		"update t set k=9 where v=50 order by v, id limit 1",
+		"update t set id=id+1 where v>0 limit 1",
+		"update t set id=id+1 where v>0 order by id limit 1",
+	} {
+		compareScene(t, stages, statement, "read committed", "B insert into t values (5, 5, 50); A "+statement+"; B commit; A commit; C select * from t")
+	}
+}
+
 // At READ COMMITTED, a row that a constant unique key finds stays locked even if it does not match.
 func TestLocksOfRejectedRows(t *testing.T) {
 	t.Parallel()
