@@ -223,9 +223,9 @@ func (w *Writer) hasMoved(old, now [][]byte) bool {
 	if parts, ok := w.Source.Rows.(disk.PartLocator); ok && !parts.InSamePart(old, now) {
 		return true
 	}
-	return w.transactional && slices.ContainsFunc(w.table.Indexes, func(x disk.Index) bool {
-		return x.Primary() && slices.ContainsFunc(x.Parts, func(p disk.KeyPart) bool { return !bytes.Equal(old[p.Column], now[p.Column]) })
-	})
+	at := w.table.KeyIndex()
+	return w.transactional && at >= 0 &&
+		slices.ContainsFunc(w.table.Indexes[at].Parts, func(p disk.KeyPart) bool { return !bytes.Equal(old[p.Column], now[p.Column]) })
 }
 
 // writeRow writes an updated row and fires its triggers.
