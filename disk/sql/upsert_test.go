@@ -38,3 +38,16 @@ func checkUpsertCounts(t *testing.T, dir tablecache.Directory) {
 		}
 	}
 }
+
+// MySQL accepts the first upsert, and assigns the value of whichever source row it has read last.
+func TestUpsertFromResortedQuery(t *testing.T) {
+	const upsert = "INSERT INTO t (SELECT id, v FROM s ORDER BY v LIMIT 2) ORDER BY id LIMIT 1 ON DUPLICATE KEY UPDATE t.v = "
+	g := newHouse(t).guest("test")
+	g.run("CREATE TABLE s (id INT PRIMARY KEY, v INT)", "")
+	g.run("CREATE TABLE t LIKE s", "")
+	g.run("INSERT INTO s VALUES (1, 7), (2, 8)", "")
+	g.run("INSERT INTO t VALUES (1, 0)", "")
+	g.run(upsert+"s.v", "Unknown column 's.v'")
+	g.run(upsert+"VALUES(v)", "2 affected")
+	g.run("SELECT v FROM t", "\n7\n")
+}

@@ -82,7 +82,7 @@ func (s *scope) checkTargetQualifier(c *ast.Column) error {
 // to subqueries, as in MySQL.
 func (t *InsertTarget) AddQueryTables(q *Query) {
 	t.scope.hiddenFromSubqueries = false
-	if len(q.Selects) == 1 && !q.Selects[0].Grouped {
+	if q.Union == nil && !q.Selects[0].Grouped {
 		t.scope.tables = append(t.scope.tables, q.Selects[0].namedTables...)
 		if joined := q.Selects[0].coalescedColumns; joined != nil {
 			t.scope.visible = append(t.scope.tables[0].exposedNames().visible, joined...)
@@ -284,8 +284,8 @@ func (s *scope) resolveAssignments(c *ModifyPlan, sets []ast.Set) error {
 }
 
 // UpdateLock returns the lock with which an UPDATE reads its tables. MySQL makes no semi-consistent reads when it sorts
-// the rows, so the UPDATE waits for uncommitted rows that might sort first. It avoids the sort only if ORDER BY is
-// constant, or if a range or a LIMIT lets it follow a primary key that the statement does not modify.
+// the rows, so the UPDATE waits for uncommitted rows that might sort first. It avoids the sort if WHERE fixes every
+// sort key, or if a range or a LIMIT lets it follow a clustered index that the statement does not modify.
 func (c *ModifyPlan) UpdateLock() disk.LockMode {
 	s, keys := c.Select, 0
 	for _, k := range s.Order {
@@ -297,9 +297,10 @@ func (c *ModifyPlan) UpdateLock() disk.LockMode {
 		return disk.LockUpdate
 	}
 	t := s.Tables[0]
-	primary := t.PrimaryKeyColumns()
-	if s.OrderedByIndex && keys <= len(primary) && (s.Limit != nil || t.Access.Restricted()) && !c.assignsAny(t, primary) {
-		return disk.LockUpdate
+	if at := t.clusteredIndex(); at >= 0 && s.OrderedByIndex && (s.Limit != nil || t.Access.Restricted()) {
+		if columns := indexColumns(&t.Table.Indexes[at]); keys <= len(columns) && !c.assignsAny(t, columns) {
+			return disk.LockUpdate
+		}
 	}
 	return disk.LockExclusive
 }

@@ -185,6 +185,8 @@ func TestOrderedUpdateMeetsNewRow(t *testing.T) {
 	} {
 		compareScene(t, stages, statement, "read committed", "B insert into t values (5, 5, 50); A "+statement+"; B commit; A commit; C select * from t")
 	}
+	compareScene(t, stages, "clustered on a unique key", "read committed", "A create table w (id int not null unique, v int) engine=innodb; "+
+		"A insert into w values (10, 1), (20, 2), (30, 3); A begin; B insert into w values (5, 5); A update w set v=9 where v>0 order by id limit 1; B commit; A commit; C select * from w")
 }
 
 // At READ COMMITTED, a row that a constant unique key finds stays locked even if it does not match.
