@@ -10,8 +10,8 @@
 set -u
 
 root=$(cd "$(dirname "$0")/../.." && pwd)
-cache=$root/.cache/peers
-mkdir -p "$cache"
+mkdir -p "$root/.cache/peers"
+cache=$(realpath "$root/.cache/peers") # a venv records its path, and .ci/run shares the folder through a link
 
 memcached_version=1.6.18 # the lists of passing tests are for this version's suite
 pymemcache_version=4.0.0

@@ -9,7 +9,8 @@
 set -u
 
 root=$(cd "$(dirname "$0")/../.." && pwd)
-cache=$root/.cache/peers
+mkdir -p "$root/.cache/peers"
+cache=$(realpath "$root/.cache/peers") # a venv records its path, and .ci/run shares the folder through a link
 server=$cache/mysql-5.5.9
 tools=$cache/mariadb
 artifact=mysql:mysql-connector-mxj-db-files:5.0.12

@@ -19,6 +19,7 @@ host=$1 port=${2:-}
 [ "$host" = install ] || shift 2
 wanted=${*:-python celery node redlock bullmq limiter go c php ruby java redisson}
 mkdir -p "$cache"
+cache=$(realpath "$cache") # a venv records its path, and .ci/run shares the folder through a link
 
 python_packages='redis==5.2.1 rq==2.1.0 celery==5.4.0 kombu==5.4.2 packaging' # with later versions of the redis package, RQ may take a minute to exit, on any server
 node_packages='ioredis@6.2.0 redis@6.4.0 bullmq@6.7.12 redlock@5.0.0-beta.2 rate-limiter-flexible@11.7.1'
