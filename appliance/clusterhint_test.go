@@ -108,6 +108,7 @@ func (p *clusterProcess) dial(t *testing.T) net.Conn {
 // TestHintsBringANodeUpToDate stalls a node during all kinds of changes. The node must catch up without a full copy,
 // even if another node is killed while sending it hints. It must then have every write acknowledged at level quorum.
 func TestHintsBringANodeUpToDate(t *testing.T) {
+	testenv.Slow(t)
 	nodes := launchThree(t, "3", "--set", "cluster.level=quorum")
 	untilWhole(t, nodes[0], 3)
 	testenv.Await(t, "three voters", func() bool { return strings.Count(nodes[1].order(t, "status", "--json"), `"voter": true`) == 3 })

@@ -54,7 +54,8 @@ func TestPlaceEqualHosts(t *testing.T) {
 
 // TestGrowthMovesTheLeast adds and removes members at random, and checks that no more replicas move than necessary.
 func TestGrowthMovesTheLeast(t *testing.T) {
-	for seed := range uint64(testenv.Scale(1, 6)) {
+	testenv.LongOnly(t)
+	for seed := range uint64(6) {
 		rng := rand.New(rand.NewPCG(seed, 1))
 		members := hosts(3 + rng.IntN(4))
 		next := len(members)

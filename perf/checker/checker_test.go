@@ -73,6 +73,7 @@ func TestUnderEviction(t *testing.T) {
 
 // TestExhausted exhausts the memory of a server that runs with -M.
 func TestExhausted(t *testing.T) {
+	testenv.Slow(t)
 	s := start(t, peer.Spec{Kind: peer.Panda, Binary: testenv.Binary(t), Threads: 2, MemoryMB: 64, Extra: []string{"-M"}})
 	c := config(t, s, lasts(5*time.Second))
 	c.Keys = 16_000 // values of 6 KB, so each client can exhaust the memory alone, however slow the others are

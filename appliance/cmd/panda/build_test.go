@@ -13,7 +13,7 @@ import (
 // TestGenericsAreNotCompiledAgain checks the rule of package syncmap on wire/mysql, which reaches all
 // types of a SQL session.
 func TestGenericsAreNotCompiledAgain(t *testing.T) {
-	testenv.Binary(t) // skips under -short, where the build cache may be cold
+	testenv.LongOnly(t)
 	for _, c := range []struct{ method, user string }{
 		{"github.com/google/btree.(*node[", "./disk/memory"},
 		{"internal/sync.(*HashTrieMap[", "./internal/syncmap"},
