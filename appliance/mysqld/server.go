@@ -83,13 +83,14 @@ func open(c *Config, others *virtual.Schema, log *slog.Logger, stop func()) (m *
 	c.warnOfRemovedLog()
 	directory := c.directoryOptions()
 	directory.Failed, directory.Inventory = exitOnFailure(log), c.binlog.enabled
+	directory.Warn = func(text string) { log.Warn("[mysql] " + text) }
 	if m.dir, err = datadir.Open(c.DataDir, directory); err != nil {
 		return m, err
 	}
 	if directory.RollBackPrepared {
 		log.Warn("[mysql] tc-heuristic-recover=ROLLBACK rolls back all prepared XA transactions, at every start and upgrade; remove the option now")
 	}
-	m.dir.Audit(func(text string) { log.Warn("[mysql] " + text) })
+	m.dir.Audit(directory.Warn)
 	m.dir.ResumeAutoIncrements(c.Counters)
 	clear(c.Counters)
 	if c.binlog.enabled {

@@ -108,6 +108,8 @@ type Options struct {
 	ForceMyISAMRepair bool
 	// BackUpMyISAM is myisam.Options.BackUp. A replica needs no such copy.
 	BackUpMyISAM bool
+	// Warn is myisam.Options.Warn.
+	Warn func(string)
 	// RollBackPrepared rolls back the prepared XA transactions.
 	RollBackPrepared bool
 	// LogFiles and LogFileBytes size a new redo log; 0: MySQL's default.
@@ -239,7 +241,7 @@ func open(folder dio.FS, path string, o Options) (_ *Dir, err error) {
 		return e, err
 	})
 	d.myisam = myisam.Open(folder, myisam.Options{Damaged: o.Damaged, Write: o.Write, ForceRepair: o.ForceMyISAMRepair || o.Replica, Unchecked: o.scratch, Boot: d.myisamBoot(),
-		BackUp: o.BackUpMyISAM && !o.Replica, IsTransient: isAlterCopy})
+		BackUp: o.BackUpMyISAM && !o.Replica, IsTransient: isAlterCopy, IsCatalog: isSystemTable, Warn: o.Warn})
 	d.archive, d.csv = archive.New(folder, o.Write, d.boot()), csv.New(folder, o.Write, d.boot(), o.Damaged)
 	if o.Write { // crash recovery finishes before any table is opened
 		e, err := innodbOf(d)

@@ -7,6 +7,7 @@ import (
 	"path"
 	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/pandabeardb/panda/disk/dio"
 	"github.com/pandabeardb/panda/disk/innodb"
@@ -109,8 +110,12 @@ func (d *Dir) touch(name string) error {
 // NeedsAccounts reports whether the directory has an InitializeFile.
 func (d *Dir) NeedsAccounts() (bool, error) { return d.exists(InitializeFile) }
 
+const systemFolder = "mysql/"
+
+func isSystemTable(path string) bool { return strings.HasPrefix(path, systemFolder) }
+
 // SyncSystemTables makes the changes of the mysql database's MyISAM tables durable.
-func (d *Dir) SyncSystemTables() error { return d.myisam.SyncFolder("mysql/") }
+func (d *Dir) SyncSystemTables() error { return d.myisam.SyncFolder(systemFolder) }
 
 // AccountsCreated makes the grant tables durable, and removes the InitializeFile.
 func (d *Dir) AccountsCreated() error {

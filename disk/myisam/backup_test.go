@@ -7,7 +7,8 @@ import (
 	"testing"
 )
 
-// The repair after a crash keeps the old data file only on request, and only if it drops a part of it.
+// The repair after a crash keeps the old data file only on request, and only if it drops a part of it. It always
+// warns of that.
 func TestRecoveryBacksUpDroppedRows(t *testing.T) {
 	crashed, definition := newMemoryTable(t)
 	_, err := work(Open(crashed, Options{Write: true}), definition, rand.New(rand.NewPCG(1, 5)), 30, 300)
@@ -20,8 +21,11 @@ func TestRecoveryBacksUpDroppedRows(t *testing.T) {
 		torn := contentOf(t, m, c.torn)
 		torn = torn[:len(torn)/2]
 		replace(t, m, c.torn, torn)
-		rows, err := Open(m, Options{Write: true, ForceRepair: true, BackUp: c.backUp}).Open(definition)
-		must(t, err)
+		warned := false
+		rows, err := Open(m, Options{Write: true, ForceRepair: true, BackUp: c.backUp, Warn: func(string) { warned = true }}).Open(definition)
+		if must(t, err); warned != (c.torn == "t.MYD") {
+			t.Errorf("%+v: there is a warning: %t", c, warned)
+		}
 		must(t, rows.Close())
 		files, err := m.List(".")
 		must(t, err)

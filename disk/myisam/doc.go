@@ -26,6 +26,17 @@
 // If the mark is found later, the files are checked before they are changed. If they are
 // inconsistent, they are rebuilt from the readable rows (repair.go), unless more than one row would be lost.
 //
+// An update replaces a row with a single write, so a killed process leaves the old or the new row. The exception is a
+// row that already has several blocks: as in MySQL, the update reuses them, and a crash can lose the row. A power failure
+// can also tear a write.
+//
+// Accounts and stored programs must survive both, so the update of a catalog's row first appends an undo record to the
+// .MYI file. It removes the record once the new row is synced. Recovery applies a record that has the header's stamp
+// (see below). The numbers are big-endian:
+//
+//	stamp (8) | size of the .MYD (8) | for each block to be overwritten: offset (8), length (8), its bytes
+//	length of all this (8) | its CRC-32C (4) | "\xffUN1"
+//
 // # Checksums
 //
 // MySQL's formats have no checksums, so TABLE.crc.opt has a copy of the header, and a CRC-32C for each 4 KiB of the

@@ -35,7 +35,7 @@ func (s *store) addRow(r *record) (offset int64, err error) {
 			return 0, err
 		}
 		offset = places[0].offset
-		return offset, s.undoGrowth(s.writeParts(places, s.packed), end, places...)
+		return offset, s.undoGrowth(s.writeParts(places), end, places...)
 	}
 	h := &s.header.State
 	offset = h.DeletedFirst
@@ -106,13 +106,17 @@ func (s *store) changeRow(old, r *record, offset int64) error {
 	if err = s.checkRowRoom(places); err != nil {
 		return err
 	}
+	write := s.writeHeadLast
+	if len(places) > 1 { // the row's blocks are reused, so the old first block must not lead to new further blocks
+		write = s.writeParts
+	}
 	if err = s.free(places[1:]); err != nil {
 		return err
 	}
-	if err = s.writeFrom(places[0]); !isUndone(err) {
+	if err = s.writeFrom(places[0], write); !isUndone(err) {
 		return err
 	}
-	if s.packed = s.header.pack(s.packed[:0], old); s.writeFrom(places[0]) != nil {
+	if s.packed = s.header.pack(s.packed[:0], old); s.writeFrom(places[0], s.writeParts) != nil {
 		return errors.Unwrap(err)
 	}
 	return err
@@ -144,7 +148,7 @@ func (s *store) fitFirst(first place) (_ place, rest int) {
 }
 
 // writeFrom writes s.packed as a dynamic row that begins in a given block.
-func (s *store) writeFrom(first place) error {
+func (s *store) writeFrom(first place, write func([]place) error) error {
 	end := s.header.State.DataBytes
 	grown, rest := s.fitFirst(first)
 	s.header.State.DataBytes += int64(grown.bytes - first.bytes)
@@ -156,7 +160,7 @@ func (s *store) writeFrom(first place) error {
 		}
 		places = append(places, more...)
 	}
-	return s.undoGrowth(s.writeParts(places, s.packed), end, places[1:]...)
+	return s.undoGrowth(write(places), end, places[1:]...)
 }
 
 // removeRow frees a row's space.
@@ -268,24 +272,31 @@ func (s *store) link(at, to int64) error {
 
 // free adds blocks to the free list.
 func (s *store) free(places []place) error {
-	h := &s.header.State
 	for _, p := range places {
-		b := make(builder, 0, blockHeadMax)
-		b.u(4, uint64(p.bytes))
-		b.u(8, uint64(h.DeletedFirst), none)
-		if _, err := s.data.WriteAt(b, p.offset); err != nil {
+		if err := s.freeAfter(make(builder, 0, blockHeadMax), p); err != nil {
 			return err
 		}
-		if h.DeletedFirst >= 0 {
-			if err := s.link(h.DeletedFirst+12, p.offset); err != nil {
-				return err
-			}
-		}
-		h.DeletedFirst = p.offset
-		s.freedEnd = max(s.freedEnd, p.offset+int64(p.bytes))
-		h.Deleted++
-		h.FreeBytes += int64(p.bytes)
 	}
+	return nil
+}
+
+// freeAfter adds a block to the free list. The same write stores b, which ends where the block begins.
+func (s *store) freeAfter(b builder, p place) error {
+	h, start := &s.header.State, p.offset-int64(len(b))
+	b.u(4, uint64(p.bytes))
+	b.u(8, uint64(h.DeletedFirst), none)
+	if _, err := s.data.WriteAt(b, start); err != nil {
+		return err
+	}
+	if h.DeletedFirst >= 0 {
+		if err := s.link(h.DeletedFirst+12, p.offset); err != nil {
+			return err
+		}
+	}
+	h.DeletedFirst = p.offset
+	s.freedEnd = max(s.freedEnd, p.offset+int64(p.bytes))
+	h.Deleted++
+	h.FreeBytes += int64(p.bytes)
 	return nil
 }
 
@@ -305,42 +316,46 @@ func headOf(first bool) int {
 	return 12
 }
 
-// writeParts writes a packed row into its blocks.
-func (s *store) writeParts(places []place, row []byte) error {
-	total := len(row)
-	for i, p := range places {
-		first := i == 0
-		b := make(builder, 0, p.bytes)
-		if i < len(places)-1 {
-			n := p.bytes - headOf(first)
-			next := uint64(places[i+1].offset)
-			switch {
-			case !first:
-				b.u(1, 12)
-				b.u(3, uint64(n))
-				b.u(8, next)
-			default:
-				b.u(1, 13)
-				b.u(4, uint64(total))
-				b.u(3, uint64(n))
-				b.u(8, next)
-			}
-			b = append(b, row[:n]...)
-			row = row[n:]
-			if _, err := s.data.WriteAt(b, p.offset); err != nil {
-				return err
-			}
-			continue
-		}
-		if err := s.writeLast(p, row, first); err != nil {
-			return err
-		}
+// writeParts writes s.packed into its blocks, in order. Until the last write, the row is unreadable.
+func (s *store) writeParts(places []place) error { return s.writeRange(places, 0, len(places)) }
+
+// writeHeadLast is like writeParts, but writes the first block last. An older row that begins there, and uses none of
+// the other blocks, thus stays readable until a single write replaces it.
+func (s *store) writeHeadLast(places []place) error {
+	if err := s.writeRange(places, 1, len(places)); err != nil {
+		return err
 	}
-	return nil
+	return s.writeRange(places, 0, 1)
 }
 
-// writeLast writes a whole row, or its last part. If much of the block remains unused, that space is freed.
-func (s *store) writeLast(p place, row []byte, first bool) error {
+// writeRange writes the parts of s.packed that belong in places[from:to].
+func (s *store) writeRange(places []place, from, to int) (err error) {
+	row := s.packed
+	for i := 0; i < to && err == nil; i++ {
+		n := places[i].bytes - headOf(i == 0)
+		switch {
+		case i < from:
+		case i == len(places)-1:
+			err = s.writeEnd(places[i], row, i == 0)
+		default:
+			b := make(builder, 0, places[i].bytes)
+			if i == 0 {
+				b.u(1, 13)
+				b.u(4, uint64(len(row)))
+			} else {
+				b.u(1, 12)
+			}
+			b.u(3, uint64(n))
+			b.u(8, uint64(places[i+1].offset))
+			_, err = s.data.WriteAt(append(b, row[:n]...), places[i].offset)
+		}
+		row = row[min(n, len(row)):]
+	}
+	return err
+}
+
+// writeEnd writes a whole row, or its last part. If much of the block remains unused, that space is freed.
+func (s *store) writeEnd(p place, row []byte, first bool) error {
 	kind, wide := 1, 0
 	if !first {
 		kind = 7
@@ -358,18 +373,19 @@ func (s *store) writeLast(p place, row []byte, first bool) error {
 		return err
 	}
 	unused--
-	if rest := (unused - blockSpare) / blockUnit * blockUnit; rest >= blockFreeMin {
-		s.header.State.Places++
-		if err := s.free([]place{{p.offset + int64(p.bytes-rest), rest}}); err != nil {
-			return err
-		}
-		unused -= rest
+	rest := (unused - blockSpare) / blockUnit * blockUnit
+	if rest < blockFreeMin {
+		rest = 0
 	}
 	b.u(1, uint64(kind+2))
 	b.u(2+wide, uint64(len(row)))
-	b.u(1, uint64(unused))
+	b.u(1, uint64(unused-rest))
 	b = append(b, row...)
-	b = append(b, make([]byte, unused)...)
+	b = append(b, make([]byte, unused-rest)...)
+	if rest > 0 { // if the free block's header were written first, a crash could leave it inside the older row
+		s.header.State.Places++
+		return s.freeAfter(b, place{p.offset + int64(len(b)), rest})
+	}
 	_, err := s.data.WriteAt(b, p.offset)
 	return err
 }

@@ -43,6 +43,11 @@ func (e *Engine) settle(t *disk.Table) (*Header, error) {
 	if err != nil || !h.needsRecovery() {
 		return h, err
 	}
+	if e.isCatalogTable(t.Path) {
+		if err := e.undoInterruptedUpdate(t.Path, h); err != nil {
+			return nil, err
+		}
+	}
 	whole := h.State.Changed&stateCrashed == 0
 	var mismatch error // a wrong checksum in rows that the crash cannot have touched
 	_, err = e.Verify(t, func(err error) {
@@ -56,7 +61,10 @@ func (e *Engine) settle(t *disk.Table) (*Header, error) {
 	if whole {
 		err = e.closeProperly(t.Path, h)
 	} else {
-		_, err = e.repair(t, &h.State, e.backUp)
+		var n copyCounts
+		if n, err = e.repair(t, &h.State, e.backUp); err == nil && (n.hasGaps || n.duplicates > 0) && e.warn != nil {
+			e.warn(fmt.Sprintf("%s was not closed properly, and its repair has dropped unreadable or duplicate rows; it has %d rows, and last recorded %d", t, n.rows, h.State.Records))
+		}
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%s: it was not closed properly, and cannot be repaired: %w", t, err)
@@ -137,7 +145,7 @@ func (e *Engine) repair(t *disk.Table, expected *State, backUp bool) (n copyCoun
 	if err != nil {
 		return n, errors.Join(err, e.Drop(&copied))
 	}
-	return e.exchange(source, &copied, func(n copyCounts) error {
+	n, err = e.exchange(source, &copied, func(n copyCounts) error {
 		switch {
 		case damaged && !e.forceRepair && n.rows+1 < expected.Records:
 			return ErrRowsLost
@@ -146,6 +154,8 @@ func (e *Engine) repair(t *disk.Table, expected *State, backUp bool) (n copyCoun
 		}
 		return nil
 	})
+	n.hasGaps = damaged
+	return n, err
 }
 
 // backUpData copies a table's data file to its BackupName.
@@ -219,6 +229,7 @@ func (e *Engine) NeedsRebuild(t *disk.Table) bool { return !e.hasHeader(t) || e.
 type copyCounts struct {
 	rows       int64
 	duplicates int64 // rows that were left out
+	hasGaps    bool  // set by repair if parts of the data file were unreadable
 }
 
 func (n copyCounts) warnings(t *disk.Table) []string {

@@ -19,6 +19,8 @@ type Engine struct {
 	unchecked   bool
 	boot        uint32
 	isTransient func(path string) bool
+	isCatalog   func(path string) bool
+	warn        func(string)
 	disk        dio.FS
 	damaged     func(error) // receives the errors of skipped data; nil: nothing is skipped
 	write       bool
@@ -40,6 +42,8 @@ type Options struct {
 	ForceRepair bool
 	// BackUp makes the repair after a crash copy the data file to its BackupName before it drops any part of it.
 	BackUp bool
+	// Warn, unless nil, is told when the repair after a crash has dropped any part of a table.
+	Warn func(string)
 	// Unchecked disables checksums. It is for tables that do not outlive the process.
 	Unchecked bool
 	// Boot identifies the host's current boot, as dio.Boot does. Unsynced writes cannot be lost within one boot. 0
@@ -47,12 +51,15 @@ type Options struct {
 	Boot uint32
 	// IsTransient reports whether the table at a path is dropped after a crash. It may be nil.
 	IsTransient func(path string) bool
+	// IsCatalog reports whether the table at a path holds accounts or stored programs. The update of a row in such
+	// a table is atomic, at the cost of three syncs. It may be nil.
+	IsCatalog func(path string) bool
 }
 
 // Open returns the engine of a data directory.
 func Open(folder dio.FS, o Options) *Engine {
 	return &Engine{disk: folder, damaged: o.Damaged, write: o.Write, forceRepair: o.ForceRepair, backUp: o.BackUp, unchecked: o.Unchecked, boot: o.Boot,
-		isTransient: o.IsTransient, stores: map[string]*store{}}
+		isTransient: o.IsTransient, isCatalog: o.IsCatalog, warn: o.Warn, stores: map[string]*store{}}
 }
 
 // The type `rows` is an open table.

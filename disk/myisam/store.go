@@ -420,7 +420,11 @@ func (s *store) update(offset int64, old, r *record) error {
 		return err
 	}
 	s.rewrites++
-	if err := s.changeRow(old, r, offset); err != nil {
+	change := s.changeRow
+	if s.engine.isCatalogTable(s.path) {
+		change = s.changeRowAtomically
+	}
+	if err := change(old, r, offset); err != nil {
 		return s.fail(err)
 	}
 	for i, t := range s.trees {

@@ -16,14 +16,16 @@ import (
 func TestCatalogsSurvivePowerFailure(t *testing.T) {
 	testenv.LongOnly(t)
 	steps := []string{"CREATE USER u", "GRANT SELECT ON test.* TO u", "CREATE PROCEDURE p() DO 1", "CREATE EVENT e ON SCHEDULE EVERY 1 DAY DO DO 1",
-		"SET PASSWORD FOR u = PASSWORD('x')", "REVOKE SELECT ON test.* FROM u", "DROP EVENT e", "DROP PROCEDURE p"}
+		"SET PASSWORD FOR u = PASSWORD('x')", "SET PASSWORD FOR u = PASSWORD('y')", "SET PASSWORD FOR u = ''",
+		"ALTER PROCEDURE p COMMENT 'a comment that makes the row grow'", "ALTER EVENT e COMMENT 'a comment that makes the row grow'",
+		"REVOKE SELECT ON test.* FROM u", "DROP EVENT e", "DROP PROCEDURE p"}
 	settings := append(withAccounts, "innodb_flush_log_at_trx_commit", "2", "sync_binlog", "0")
 	base := diotest.New()
 	s := start(t, base)
 	mustSucceed(t, errors.Join(s.OpenAccounts(true), s.dir.AccountsCreated(), s.close()))
 	state := func(s *server) string {
 		return sqltest.Run(connect(t, s.Server, "test"), `SELECT User, Password FROM mysql.user; SELECT Db FROM mysql.db WHERE User = 'u';
-			SELECT name FROM mysql.proc; SELECT name FROM mysql.event`)
+			SELECT name, comment FROM mysql.proc; SELECT name, comment FROM mysql.event`)
 	}
 	var states []string
 	whole, done := runSteps(base.Crash(keepAll), settings, steps, 0, func(s *server) { states = append(states, state(s)) })
@@ -31,7 +33,7 @@ func TestCatalogsSurvivePowerFailure(t *testing.T) {
 		t.Fatalf("%s fails", steps[done])
 	}
 	tears := diotest.Tears(testenv.Seed(t))
-	for call := 1; call <= whole.Calls(); call += 5 {
+	for call := 1; call <= whole.Calls(); call++ {
 		folder, done := runSteps(base.Crash(keepAll), settings, steps, call, func(*server) {})
 		tear := tears[call%len(tears)]
 		s, err := open(folder.Crash(tear), settings...)
