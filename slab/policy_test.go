@@ -3,8 +3,6 @@ package slab
 import (
 	"fmt"
 	"testing"
-
-	"github.com/pandabeardb/panda/internal/testenv"
 )
 
 // Kinds of keys, by how they are read. A quarter of each kind never expires.
@@ -17,7 +15,6 @@ const (
 
 // TestPolicies fills a store with keys of all kinds, stores the same number of new keys, and checks which keys survive.
 func TestPolicies(t *testing.T) {
-	testenv.LongOnly(t)
 	const limit, keys, size = 8 << 20, 3000, 1000
 	for _, c := range []struct {
 		name  string
