@@ -165,7 +165,7 @@ func (c *Checker) Repair(t *disk.Table) (notes []string, err error) {
 	if err != nil {
 		return nil, err
 	}
-	engine := myisam.Open(withOwner(folder, c.dir.path), myisam.Options{Write: true})
+	engine := myisam.Open(withOwner(folder, c.dir.path), myisam.Options{Write: true, IsCatalog: isSystemTable})
 	defer func() { err = errors.Join(err, engine.Close()) }()
 	for _, part := range parts {
 		if part.Kind() != disk.MyISAM {

@@ -26,9 +26,9 @@
 // If the mark is found later, the files are checked before they are changed. If they are
 // inconsistent, they are rebuilt from the readable rows (repair.go), unless more than one row would be lost.
 //
-// An update replaces a row with a single write, so a killed process leaves the old or the new row. The exception is a
-// row that already has several blocks: as in MySQL, the update reuses them, and a crash can lose the row. A power failure
-// can also tear a write.
+// An update replaces a row with a single write, so a crash between writes leaves the old or the new row. The exception is
+// a row that already has several blocks: as in MySQL, the update reuses them, and a crash can lose the row. A crash can
+// also tear a write that spans several pages or sectors.
 //
 // Accounts and stored programs must survive both, so the update of a catalog's row first appends an undo record to the
 // .MYI file. It removes the record once the new row is synced. Recovery applies a record that has the header's stamp

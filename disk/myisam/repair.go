@@ -43,10 +43,8 @@ func (e *Engine) settle(t *disk.Table) (*Header, error) {
 	if err != nil || !h.needsRecovery() {
 		return h, err
 	}
-	if e.isCatalogTable(t.Path) {
-		if err := e.undoInterruptedUpdate(t.Path, h); err != nil {
-			return nil, err
-		}
+	if err := e.undoInterruptedUpdate(t.Path, h); err != nil {
+		return nil, err
 	}
 	whole := h.State.Changed&stateCrashed == 0
 	var mismatch error // a wrong checksum in rows that the crash cannot have touched

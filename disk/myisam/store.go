@@ -170,11 +170,12 @@ func (s *store) checkpoint() error {
 
 // Offsets in the header.
 const (
-	sizeAt   = 6
-	stateAt  = 24
-	countsAt = stateAt + 4 // after the flags, which are set by table checks
-	stampAt  = stateAt + 84
-	rootsAt  = stampAt + 16
+	sizeAt    = 6
+	stateAt   = 24
+	changedAt = stateAt + 2
+	countsAt  = stateAt + 4 // after the flags, which are set by table checks
+	stampAt   = stateAt + 84
+	rootsAt   = stampAt + 16
 )
 
 // Bits of State.Changed.

@@ -46,7 +46,7 @@ func (s *store) changeRowAtomically(old, r *record, offset int64) error {
 	switch {
 	case err == nil, isDiskFull(err): // a password must be changeable on a full disk, even without the protection
 		if err = s.changeRow(old, r, offset); err != nil && !isUndone(err) {
-			return err
+			return errors.Join(err, u.restore(s.data)) // recovery cannot: closing the damaged table renews its stamp
 		}
 	default:
 		err = undoneError{err}
@@ -142,9 +142,26 @@ func parseUndoRecord(body []byte) *undoRecord {
 	return u
 }
 
-// undoInterruptedUpdate applies and removes the undo record of a table that was not closed properly. It ignores a record
-// if another program has changed the table since.
+// restore writes the before-images back. The list of free blocks is then inconsistent, so the table needs a repair.
+func (u *undoRecord) restore(data dio.File) error {
+	for _, image := range u.images {
+		if _, err := data.WriteAt(image.bytes, image.offset); err != nil {
+			return err
+		}
+	}
+	size, err := data.Size()
+	if err != nil {
+		return err
+	}
+	return truncateDurably(data, min(size, u.dataBytes))
+}
+
+// undoInterruptedUpdate applies and removes the undo record of a closed table, and marks the table for a repair, also in
+// h. It ignores a record if another program has changed the table since.
 func (e *Engine) undoInterruptedUpdate(table string, h *Header) (err error) {
+	if !e.isCatalogTable(table) {
+		return nil
+	}
 	index, err := e.disk.Open(table+".MYI", 0)
 	if err != nil {
 		return err
@@ -154,21 +171,18 @@ func (e *Engine) undoInterruptedUpdate(table string, h *Header) (err error) {
 	if u == nil || u.stamp != h.State.stamp {
 		return err
 	}
-	if err = index.Sync(); err != nil { // a killed process may have left the record unsynced
+	h.State.Changed |= stateCrashed
+	if _, err = index.WriteAt([]byte{h.State.Changed}, changedAt); err != nil {
 		return err
 	}
-	data, size, err := e.open(table+".MYD", 0)
+	if err = index.Sync(); err != nil { // also for the record, which a killed process may have left unsynced
+		return err
+	}
+	data, err := e.disk.Open(table+".MYD", 0)
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, data.Close()) }()
-	for _, image := range u.images {
-		if _, err = data.WriteAt(image.bytes, image.offset); err != nil {
-			return err
-		}
-		size = max(size, image.offset+int64(len(image.bytes)))
-	}
-	if err = truncateDurably(data, min(size, u.dataBytes)); err != nil {
+	if err = errors.Join(u.restore(data), data.Close()); err != nil {
 		return err
 	}
 	return truncateDurably(index, at)

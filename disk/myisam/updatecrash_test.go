@@ -6,6 +6,7 @@ import (
 	"errors"
 	"maps"
 	"math/rand/v2"
+	"syscall"
 	"testing"
 
 	"github.com/pandabeardb/panda/disk"
@@ -15,7 +16,7 @@ import (
 
 // TestInterruptedUpdate crashes at every call of updates that grow and shrink rows. The row must have its old or its new
 // value. An ordinary table is only killed between two writes, and may lose a row that has several blocks. A catalog must
-// survive torn writes, power failures, and another one during its recovery.
+// survive torn writes, power failures, a crash of its recovery, an offline repair, and a failed write.
 func TestInterruptedUpdate(t *testing.T) {
 	const keys = 8
 	for name, isCatalog := range map[string]bool{"table": false, "catalog": true} {
@@ -44,7 +45,20 @@ func TestInterruptedUpdate(t *testing.T) {
 					recovering := stopped.Kill()
 					recovering.StopAt(1 + r.IntN(30))
 					upsert(Open(recovering, options), definition, row)
-					crashed = append(crashed, stopped.Crash(tears[r.IntN(len(tears))]), recovering.Crash(tears[r.IntN(len(tears))]))
+					repaired := kill(stopped)
+					_, err := Open(repaired, options).Repair(definition)
+					must(t, err)
+					crashed = append(crashed, stopped.Crash(tears[r.IntN(len(tears))]), recovering.Crash(tears[r.IntN(len(tears))]), repaired)
+
+					failing, calls := kill(m), 0
+					failing.Before(func(e diotest.Event) error {
+						if calls++; calls == call && e.Call == "write" {
+							return syscall.EIO
+						}
+						return nil
+					})
+					upsert(Open(failing, options), definition, row)
+					crashed = append(crashed, kill(failing))
 				}
 				after, without := maps.Clone(before), maps.Clone(before)
 				after[key] = string(value)
@@ -127,6 +141,7 @@ func blobsByKey(t *testing.T, e *Engine, definition *disk.Table) map[int]string 
 	defer rows.Close()
 	c, err := rows.Scan(&disk.Scan{Index: 0})
 	must(t, err)
+	checkBackwardLinks(t, rows.(*table).store)
 	blobs := map[int]string{}
 	for {
 		row, err := c.Next()
@@ -134,5 +149,17 @@ func blobsByKey(t *testing.T, e *Engine, definition *disk.Table) map[int]string 
 			return blobs
 		}
 		blobs[int(disk.FormRow.Int(row.Values[0]))] = string(row.Values[2])
+	}
+}
+
+// checkBackwardLinks checks the links of a catalog's free blocks that only MySQL reads.
+func checkBackwardLinks(t *testing.T, s *store) {
+	head := make([]byte, blockHeadMax)
+	for previous, at := int64(-1), s.header.State.DeletedFirst; at >= 0 && s.engine.isCatalogTable(s.path); {
+		_, err := s.data.ReadAt(head, at)
+		if must(t, err); previous >= 0 && int64(binary.BigEndian.Uint64(head[12:])) != previous {
+			t.Fatalf("the free block at %d does not link back to %d", at, previous)
+		}
+		previous, at = at, int64(binary.BigEndian.Uint64(head[4:]))
 	}
 }

@@ -147,6 +147,9 @@ func (e *Engine) Repair(t *disk.Table) (warnings []string, err error) {
 	if h.Options&optionCompress != 0 {
 		return nil, ErrPacked
 	}
+	if err = e.undoInterruptedUpdate(t.Path, h); err != nil {
+		return nil, err
+	}
 	if _, err = e.restoreHeader(t.Path, h); err != nil {
 		return nil, err
 	}
