@@ -83,3 +83,12 @@ func createTable() []string {
 		"INSERT INTO gate.t VALUES " + strings.Join(values, ","),
 	}
 }
+
+// skippedTurns returns the number of turns before a connection is traced. After two, a MySQL connection reads its socket
+// directly, and so stays on one P. A commit needs more turns to fill that P's pools, whose objects grow at their second use.
+func (r *row) skippedTurns() int {
+	if r.commits {
+		return 10
+	}
+	return 2
+}

@@ -17,8 +17,7 @@ import (
 )
 
 const (
-	warmRounds   = 4 // rounds of all requests, to fill the server's caches and pools
-	skippedTurns = 2 // turns before a connection is traced; by then a MySQL connection reads its socket directly
+	warmRounds = 4 // rounds of all requests, to fill the server's caches and pools
 
 	// hangLimit is the timeout after which a hung server is killed.
 	hangLimit = 2 * time.Minute
@@ -234,7 +233,7 @@ func (s *server) replay(r *row) error {
 	return s.While(func() error {
 		err := warmUp(r, clients)
 		for _, group := range r.groups() {
-			for _, i := range slices.Repeat(group, skippedTurns+1) {
+			for _, i := range slices.Repeat(group, r.skippedTurns()+1) {
 				err = errors.Join(err, clients[i].do(r.requests(r.request, i)...))
 			}
 		}
@@ -277,7 +276,7 @@ func (s *server) traceTurn(r *row, clients []*client, group []int) (_ *steps.Tra
 		}
 		return err
 	}
-	for range skippedTurns {
+	for range r.skippedTurns() {
 		if thread, err = s.Skip(r.protocol.function, send); err != nil {
 			return nil, thread, err
 		}
