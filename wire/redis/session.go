@@ -34,8 +34,9 @@ type session struct {
 	left          bool // input is left unprocessed because a command is waiting
 	tx            *transaction
 	watched       []watchedKey
-	waiter        *waiter  // the blocked command
-	postponed     [][]byte // a request that arrived while clients were paused
+	watchedIndex  map[waitKey]bool // see watchedScanMax
+	waiter        *waiter          // the blocked command
+	postponed     [][]byte         // a request that arrived while clients were paused
 	fetches       base.Fetches
 	deliveries    *deliveries        // nil: deliveries are not tracked
 	relay         *replication.Relay // nil: the client sees this server's own role

@@ -149,10 +149,10 @@ func watch(c *command.Call) {
 		return
 	}
 	for _, name := range c.Args[1:] {
-		if !slices.ContainsFunc(s.watched, func(k watchedKey) bool { return k.db == s.db && string(k.name) == string(name) }) {
+		if !s.watches(name) {
 			k := watchedKey{db: s.db, name: slices.Clone(name), version: c.Space.Version(name), swaps: s.worker.server.swaps[s.db]}
 			k.mark = s.worker.server.newWatchMark(s.db, name, k.version != 0)
-			s.watched = append(s.watched, k)
+			s.addWatched(k)
 		}
 	}
 	c.OK()
@@ -166,7 +166,7 @@ func exec(c *command.Call) {
 		c.Error("ERR EXEC without MULTI")
 		return
 	}
-	s.tx, s.watched = nil, nil
+	s.tx, s.watched, s.watchedIndex = nil, nil, nil
 	defer w.server.forgetWatched(watched)
 	defer w.releaseTransaction(t)
 	if t.failed {

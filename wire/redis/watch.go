@@ -1,6 +1,7 @@
 package redis
 
 import (
+	"slices"
 	"sync/atomic"
 
 	"github.com/pandabeardb/panda/slab/object"
@@ -73,10 +74,30 @@ func (w *worker) noteSwap(a, b uint16) {
 	}
 }
 
+// watchedScanMax is the number of a session's watched keys that are searched one by one. Later keys are indexed.
+const watchedScanMax = 32
+
+// watches reports whether the session watches a key of its database.
+func (s *session) watches(name []byte) bool {
+	first := s.watched[:min(len(s.watched), watchedScanMax)]
+	return slices.ContainsFunc(first, func(k watchedKey) bool { return k.db == s.db && string(k.name) == string(name) }) ||
+		s.watchedIndex[waitKey{DB: s.db, Name: string(name)}]
+}
+
+func (s *session) addWatched(k watchedKey) {
+	if s.watched = append(s.watched, k); len(s.watched) <= watchedScanMax {
+		return
+	}
+	if s.watchedIndex == nil {
+		s.watchedIndex = map[waitKey]bool{}
+	}
+	s.watchedIndex[k.mark.key] = true
+}
+
 // unwatch forgets the keys of WATCH.
 func (s *session) unwatch() {
 	s.worker.server.forgetWatched(s.watched)
-	s.watched = nil
+	s.watched, s.watchedIndex = nil, nil
 }
 
 func (srv *Server) forgetWatched(watched []watchedKey) {

@@ -1,6 +1,7 @@
 package redis
 
 import (
+	"strconv"
 	"strings"
 	"testing"
 )
@@ -73,6 +74,31 @@ func TestChangesBeforeADatabaseMoves(t *testing.T) {
 			if got := string(subscriber.reply()); !strings.Contains(got, "__keyspace@0__:k") {
 				t.Errorf("%s: the event is %q", between, got)
 			}
+		}
+	}
+}
+
+// TestWatchOfManyKeys watches the same keys twice in each round, and changes one of them.
+func TestWatchOfManyKeys(t *testing.T) {
+	const keys = 20_000
+	request := []string{"watch"}
+	for i := range keys {
+		request = append(request, strconv.Itoa(i))
+	}
+	r := newRig(t)
+	watcher, writer := r.dial(), r.dial()
+	for _, changed := range []int{0, watchedScanMax - 1, watchedScanMax, keys - 1, keys} {
+		watcher.call(request...)
+		watcher.call("unwatch")
+		watcher.call(request...)
+		writer.call("incr", strconv.Itoa(changed))
+		watcher.call(request...)
+		if marks := r.server.absences.count.Load() + r.server.presences.count.Load(); marks != keys {
+			t.Errorf("%d keys have %d marks", keys, marks)
+		}
+		watcher.call("multi")
+		if got := watcher.call("exec"); got == "*-1\r\n" != (changed < keys) {
+			t.Errorf("after a change of key %d: %q", changed, got)
 		}
 	}
 }
