@@ -141,7 +141,8 @@ func (d *duel) run(t *testing.T, s script) (left, right []answer) {
 // play runs a script on one server.
 func play(t *testing.T, s *server, script script, prefix string) (answers []answer) {
 	var m masker
-	converse(t, s, textEnd, []byte("flush_all\r\nverbosity 0\r\nstats detail off\r\n"), 0)
+	// A damaged header can become a request for statistics, which must not count the allowed differences of earlier scripts.
+	converse(t, s, textEnd, []byte("flush_all\r\nverbosity 0\r\nstats detail off\r\nstats reset\r\n"), 0)
 	for _, b := range script {
 		mark := textEnd
 		if b.binary {
