@@ -36,7 +36,7 @@ func (s *Space) openAs(name []byte, kind Type, writes bool) (*container, error) 
 		c.l.WillChange()
 	}
 	s.used++
-	c.k, c.writes = *k, writes
+	c.k, c.writes, s.editing = *k, writes, s.editing || writes
 	c.open(kind, it)
 	if it.IsNil() && s.newExpiresAtMS != 0 {
 		c.expiresAtMS = s.newExpiresAtMS
@@ -61,6 +61,9 @@ func (s *Space) openOverOtherType(name []byte, it slab.Item, kind Type, writes b
 
 // opened returns the container that is open for writing under a key, or nil.
 func (s *Space) opened(k *slab.Key) *container {
+	if !s.editing { // a command may read thousands of containers
+		return nil
+	}
 	for _, c := range s.open[:s.used] {
 		if c.writes && c.k.Hash == k.Hash && c.k.DB == k.DB && string(c.k.Bytes) == string(k.Bytes) {
 			return c

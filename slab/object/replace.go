@@ -19,7 +19,7 @@ func (s *Space) Replace(name []byte, kind Type, fill func() error) error {
 	}
 	c := s.open[s.used]
 	s.used++
-	c.l, c.k, c.writes = s.h.Under(k), *k, true
+	c.l, c.k, c.writes, s.editing = s.h.Under(k), *k, true, true
 	c.open(kind, slab.Item{})
 	c.expiresAtMS = s.newExpiresAtMS
 	if s.store.LogsChanges() {

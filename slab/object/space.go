@@ -83,6 +83,7 @@ type Space struct {
 
 	open    []*container // containers; those in use come first
 	used    int
+	editing bool       // one of those in use has been opened for writing
 	probe   *container // used by probeOf
 	view    *View      // what View returned
 	changes []Change
@@ -241,7 +242,7 @@ func (s *Space) close() (err error) {
 			}
 		}
 	}
-	s.used = 0
+	s.used, s.editing = 0, false
 	return err
 }
 

@@ -40,7 +40,14 @@ func intersection(sets []*object.Set, show func(member []byte) bool) {
 	}
 }
 
+// searchedMax is the number of sets in which each member is looked up. With more sets, one map of the members is faster.
+const searchedMax = 4
+
 func union(sets []*object.Set, show func(member []byte) bool) {
+	if len(sets) > searchedMax {
+		distinctMembers(sets, show)
+		return
+	}
 	for i, s := range sets {
 		if s == nil {
 			continue
@@ -58,12 +65,40 @@ func difference(sets []*object.Set, show func(member []byte) bool) {
 	if sets[0] == nil {
 		return
 	}
+	searched, others := sets[1:], 0
+	for _, s := range searched {
+		if s != nil {
+			others += s.Len()
+		}
+	}
+	var excluded map[string]bool
+	if len(searched) > searchedMax && 2*others <= len(searched)*sets[0].Len() {
+		excluded, searched = distinctMembers(searched, func([]byte) bool { return true }), nil
+	}
 	e := sets[0].All()
 	for e.Next() {
-		if !anyHas(sets[1:], e.Key()) && !show(e.Key()) {
+		if !excluded[string(e.Key())] && !anyHas(searched, e.Key()) && !show(e.Key()) {
 			return
 		}
 	}
+}
+
+// distinctMembers calls `show` for the first occurrence of each member, and returns the members that it has seen.
+func distinctMembers(sets []*object.Set, show func(member []byte) bool) map[string]bool {
+	seen := map[string]bool{}
+	for _, s := range sets {
+		if s == nil {
+			continue
+		}
+		for e := s.All(); e.Next(); {
+			if !seen[string(e.Key())] {
+				if seen[string(e.Key())] = true; !show(e.Key()) {
+					return seen
+				}
+			}
+		}
+	}
+	return seen
 }
 
 func anyHas(sets []*object.Set, member []byte) bool {

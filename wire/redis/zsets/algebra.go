@@ -67,8 +67,37 @@ func (a *algebra) bySize() {
 	slices.SortStableFunc(a.sources, func(x, y source) int { return cmp.Compare(x.len(), y.len()) })
 }
 
+// searchedMax is the number of sources in which each member is looked up. With more, one map of the members is faster.
+const searchedMax = 4
+
+// merge returns the union of the sources, and the index of each member's entry in it.
+func (a *algebra) merge(sources []source) (r result, index map[string]int) {
+	index = map[string]int{}
+	for i := range sources {
+		sources[i].each(func(member []byte, score float64) bool {
+			score = sources[i].weighted(score)
+			if at, seen := index[string(member)]; seen {
+				r.entries[at].score = a.join(r.entries[at].score, score)
+			} else {
+				index[string(member)] = len(r.entries)
+				r.add(member, score)
+			}
+			return true
+		})
+	}
+	return r, index
+}
+
 func union(a *algebra, show func(member []byte, score float64) bool) {
-	a.bySize()
+	if a.bySize(); len(a.sources) > searchedMax {
+		r, _ := a.merge(a.sources)
+		for _, e := range r.entries {
+			if !show(r.member(e), e.score) {
+				break
+			}
+		}
+		return
+	}
 	goOn := true
 	for i := range a.sources {
 		if !goOn {
@@ -110,8 +139,18 @@ func intersection(a *algebra, show func(member []byte, score float64) bool) {
 }
 
 func difference(a *algebra, show func(member []byte, score float64) bool) {
+	searched, others := a.sources[1:], 0
+	for i := range searched {
+		others += searched[i].len()
+	}
+	var excluded map[string]int
+	if len(searched) > searchedMax && 2*others <= len(searched)*a.sources[0].len() {
+		_, excluded = a.merge(searched)
+		searched = nil
+	}
 	a.sources[0].each(func(member []byte, score float64) bool {
-		return has(a.sources[1:], member) || show(member, score)
+		_, isExcluded := excluded[string(member)]
+		return isExcluded || has(searched, member) || show(member, score)
 	})
 }
 
