@@ -37,6 +37,7 @@ type store struct {
 	obsolete    bool    // see disk.Discardable
 	lacksRoom   bool    // key pages are only in memory, because the disk is full; changes are refused until they are written
 	appendsFrom *extent // the file's extent before the running concurrent insert; nil if there is none
+	awaitsUndo  bool    // a catalog's update has failed; the files stay as they are, so that recovery accepts its undo record
 	failed      error   // the error of a partly applied change
 	packed      []byte  // buffer for a packed row
 	state       []byte  // buffer for the state
@@ -161,6 +162,9 @@ func (s *store) checkpoint() error {
 	if err := errors.Join(s.data.Sync(), s.index.Sync()); err != nil {
 		return err
 	}
+	if s.awaitsUndo {
+		return nil
+	}
 	if s.failed == nil { // a failed table stays marked as open; it still gets checksums, so that its repair accepts no damaged rows
 		s.header.State.OpenCount--
 		s.marked = false
@@ -265,7 +269,7 @@ func (s *store) fail(err error) error {
 
 // flush writes the modified key pages and the state.
 func (s *store) flush() error {
-	if !s.dirty {
+	if !s.dirty || s.awaitsUndo {
 		return nil
 	}
 	for _, t := range s.trees {

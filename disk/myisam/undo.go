@@ -43,10 +43,11 @@ func (s *store) changeRowAtomically(old, r *record, offset int64) error {
 	if _, err = s.index.WriteAt(u.encode(), size); err == nil {
 		err = s.index.Sync()
 	}
-	switch {
-	case err == nil, isDiskFull(err): // a password must be changeable on a full disk, even without the protection
+	switch isSaved := err == nil; {
+	case isSaved, isDiskFull(err): // a password must be changeable on a full disk, even without the protection
 		if err = s.changeRow(old, r, offset); err != nil && !isUndone(err) {
-			return errors.Join(err, u.restore(s.data)) // recovery cannot: closing the damaged table renews its stamp
+			s.awaitsUndo = isSaved
+			return err
 		}
 	default:
 		err = undoneError{err}

@@ -16,7 +16,7 @@ import (
 
 // TestInterruptedUpdate crashes at every call of updates that grow and shrink rows. The row must have its old or its new
 // value. An ordinary table is only killed between two writes, and may lose a row that has several blocks. A catalog must
-// survive torn writes, power failures, a crash of its recovery, an offline repair, and a failed write.
+// survive torn writes, power failures, a crash of its recovery, an offline repair, and failing writes.
 func TestInterruptedUpdate(t *testing.T) {
 	const keys = 8
 	for name, isCatalog := range map[string]bool{"table": false, "catalog": true} {
@@ -52,7 +52,7 @@ func TestInterruptedUpdate(t *testing.T) {
 
 					failing, calls := kill(m), 0
 					failing.Before(func(e diotest.Event) error {
-						if calls++; calls == call && e.Call == "write" {
+						if calls++; e.Call == "write" && (calls == call || calls > call && e.Name == "t.MYD") {
 							return syscall.EIO
 						}
 						return nil
