@@ -2,6 +2,8 @@ package redis
 
 import (
 	"flag"
+	"fmt"
+	"hash/crc32"
 	"math/rand/v2"
 	"slices"
 	"strconv"
@@ -203,7 +205,10 @@ func showValue(v resp.Value) string {
 	for _, part := range v.Values {
 		text += " " + showValue(part)
 	}
-	return text[:min(len(text), 600)] + "."
+	if len(text) > 600 { // the checksum lets callers compare the rest
+		text = fmt.Sprintf("%s… %08x", text[:600], crc32.ChecksumIEEE([]byte(text)))
+	}
+	return text + "."
 }
 
 // The variable `unordered` lists the commands whose replies are unordered or in an implementation-specific order.
