@@ -40,18 +40,16 @@ func intersection(sets []*object.Set, show func(member []byte) bool) {
 	}
 }
 
-// searchedMax is the number of sets in which each member is looked up. With more sets, one map of the members is faster.
+// searchedMax is the most sets in which each member is looked up, which needs no memory. With more sets, a map of the
+// members keeps the time linear.
 const searchedMax = 4
 
 func union(sets []*object.Set, show func(member []byte) bool) {
-	if len(sets) > searchedMax {
+	if sets = existing(sets); len(sets) > searchedMax {
 		distinctMembers(sets, show)
 		return
 	}
 	for i, s := range sets {
-		if s == nil {
-			continue
-		}
 		e := s.All()
 		for e.Next() {
 			if !anyHas(sets[:i], e.Key()) && !show(e.Key()) {
@@ -65,11 +63,9 @@ func difference(sets []*object.Set, show func(member []byte) bool) {
 	if sets[0] == nil {
 		return
 	}
-	searched, others := sets[1:], 0
+	searched, others := existing(sets[1:]), 0
 	for _, s := range searched {
-		if s != nil {
-			others += s.Len()
-		}
+		others += s.Len()
 	}
 	var excluded map[string]bool
 	if len(searched) > searchedMax && 2*others <= len(searched)*sets[0].Len() {
@@ -87,9 +83,6 @@ func difference(sets []*object.Set, show func(member []byte) bool) {
 func distinctMembers(sets []*object.Set, show func(member []byte) bool) map[string]bool {
 	seen := map[string]bool{}
 	for _, s := range sets {
-		if s == nil {
-			continue
-		}
 		for e := s.All(); e.Next(); {
 			if !seen[string(e.Key())] {
 				if seen[string(e.Key())] = true; !show(e.Key()) {
@@ -102,7 +95,12 @@ func distinctMembers(sets []*object.Set, show func(member []byte) bool) map[stri
 }
 
 func anyHas(sets []*object.Set, member []byte) bool {
-	return slices.ContainsFunc(sets, func(s *object.Set) bool { return s != nil && s.Has(member) })
+	return slices.ContainsFunc(sets, func(s *object.Set) bool { return s.Has(member) })
+}
+
+// existing removes the missing sets from a list, in place.
+func existing(sets []*object.Set) []*object.Set {
+	return slices.DeleteFunc(sets, func(s *object.Set) bool { return s == nil })
 }
 
 func reply(c *command.Call, run operation) {

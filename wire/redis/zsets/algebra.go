@@ -67,8 +67,14 @@ func (a *algebra) bySize() {
 	slices.SortStableFunc(a.sources, func(x, y source) int { return cmp.Compare(x.len(), y.len()) })
 }
 
-// searchedMax is the number of sources in which each member is looked up. With more, one map of the members is faster.
+// searchedMax is the most sources in which each member is looked up, which needs no memory. With more sources, a map of
+// the members keeps the time linear.
 const searchedMax = 4
+
+// existing removes the missing keys from a list of sources, in place.
+func existing(sources []source) []source {
+	return slices.DeleteFunc(sources, func(s source) bool { return s.len() == 0 })
+}
 
 // merge returns the union of the sources, and the index of each member's entry in it.
 func (a *algebra) merge(sources []source) (r result, index map[string]int) {
@@ -89,6 +95,7 @@ func (a *algebra) merge(sources []source) (r result, index map[string]int) {
 }
 
 func union(a *algebra, show func(member []byte, score float64) bool) {
+	a.sources = existing(a.sources)
 	if a.bySize(); len(a.sources) > searchedMax {
 		r, _ := a.merge(a.sources)
 		for _, e := range r.entries {
@@ -139,7 +146,7 @@ func intersection(a *algebra, show func(member []byte, score float64) bool) {
 }
 
 func difference(a *algebra, show func(member []byte, score float64) bool) {
-	searched, others := a.sources[1:], 0
+	searched, others := existing(a.sources[1:]), 0
 	for i := range searched {
 		others += searched[i].len()
 	}
