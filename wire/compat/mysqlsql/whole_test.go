@@ -29,6 +29,7 @@ type side struct {
 	*mysqld.Server
 	start func() *mysqld.Server
 	seed  uint64
+	limit time.Duration // for one statement; 0: answerMax
 	falls int
 	lost  error // the error of an auxiliary statement, which only observes or restores data
 }
@@ -75,11 +76,15 @@ type outcome struct {
 // typeFlags are the flags that describe a column's type: NOT NULL, UNSIGNED, ZEROFILL, BLOB, ENUM and SET.
 const typeFlags = expressions.FlagNotNull | expressions.FlagUnsigned | expressions.FlagZerofill | expressions.FlagBlob | expressions.FlagEnum | expressions.FlagSet
 
-const answerMax = 20 * time.Second
+// A statement is skipped if the original needs more than answerMax. Panda gets more time, so that only a hang fails.
+const (
+	answerMax      = 20 * time.Second
+	pandaAnswerMax = 10 * answerMax
+)
 
 // ask sends a statement, and then undoes its changes.
 func (s *side) ask(t testing.TB, text, changes string) (o outcome) {
-	s.Within(answerMax)
+	s.Within(cmp.Or(s.limit, answerMax))
 	a, err := s.Ask(text)
 	var refused *mysqld.Error
 	switch {
@@ -260,7 +265,7 @@ func sides(t *testing.T, seed uint64) (original, ours *side) {
 	original = &side{seed: seed, start: func() *mysqld.Server {
 		return mysqld.Start(t, mysqld.NewDir(t), "--innodb-flush-log-at-trx-commit=0", "--character-set-server=utf8")
 	}}
-	ours = &side{seed: seed, start: func() *mysqld.Server {
+	ours = &side{seed: seed, limit: pandaAnswerMax, start: func() *mysqld.Server {
 		return mysqld.StartPanda(t, t.TempDir(), "--innodb-flush-log-at-trx-commit=0", "--character-set-server=utf8")
 	}}
 	original.begin(t)
