@@ -1,7 +1,6 @@
 package diotest
 
 import (
-	"bytes"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -62,17 +61,12 @@ func (m *FS) Crash(t Tear) *FS {
 			continue // its folder is lost
 		}
 		n := names[name]
-		data := n.durable
-		if len(n.pending) == 0 {
-			n.sharesDurable = true
-		} else {
-			data = bytes.Clone(data)
-		}
+		data := n.durable.clone()
 		for _, c := range n.pending {
-			data = t.apply(data, c, writes)
+			t.apply(&data, c, writes)
 			writes++
 		}
-		after.names[name] = &node{folder: n.folder, data: data, durable: data, sharesData: true, sharesDurable: true}
+		after.names[name] = &node{folder: n.folder, data: data.clone(), durable: data.clone()}
 	}
 	after.durable = maps.Clone(after.names)
 	return after
@@ -86,10 +80,7 @@ func (m *FS) Kill() *FS {
 	copies := map[*node]*node{nil: nil}
 	copyOf := func(n *node) *node {
 		if _, known := copies[n]; !known {
-			n.sharesData, n.sharesDurable = true, true
-			c := *n
-			c.pending = slices.Clone(n.pending)
-			copies[n] = &c
+			copies[n] = &node{folder: n.folder, data: n.data.clone(), durable: n.durable.clone(), pending: slices.Clone(n.pending)}
 		}
 		return copies[n]
 	}
@@ -108,18 +99,18 @@ func (m *FS) Kill() *FS {
 }
 
 // apply applies the surviving part of c to data.
-func (t Tear) apply(data []byte, c change, write int) []byte {
+func (t Tear) apply(data *content, c change, write int) {
 	if c.bytes == nil {
 		if t.Sizes {
-			return c.apply(data)
+			c.apply(data)
 		}
-		return data
+		return
 	}
 	end := c.offset + int64(len(c.bytes))
 	first := c.offset / t.Sector
 	sectors := int((end-1)/t.Sector - first + 1)
 	if t.Sizes {
-		data = resize(data, max(int64(len(data)), end))
+		data.resize(max(data.size, end))
 	}
 	for i := range sectors {
 		if !t.Keep(write, i, sectors) {
@@ -127,7 +118,6 @@ func (t Tear) apply(data []byte, c change, write int) []byte {
 		}
 		from := max((first+int64(i))*t.Sector, c.offset)
 		to := min((first+int64(i)+1)*t.Sector, end)
-		data = change{offset: from, bytes: c.bytes[from-c.offset : to-c.offset]}.apply(data)
+		data.write(c.bytes[from-c.offset:to-c.offset], from)
 	}
-	return data
 }

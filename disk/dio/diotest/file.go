@@ -4,7 +4,6 @@ import (
 	"errors"
 	"io"
 	"io/fs"
-	"slices"
 	"syscall"
 
 	"github.com/pandabeardb/panda/disk/dio"
@@ -18,28 +17,16 @@ type change struct {
 	doubtful bool // a Sync that covered it failed, so no later Sync makes it durable
 }
 
-// apply returns data with the change applied.
-func (c change) apply(data []byte) []byte {
+func (c change) apply(data *content) {
 	if c.bytes == nil {
-		return resize(data, c.size)
+		data.resize(c.size)
+	} else {
+		data.write(c.bytes, c.offset)
 	}
-	data = resize(data, max(int64(len(data)), c.offset+int64(len(c.bytes))))
-	copy(data[c.offset:], c.bytes)
-	return data
-}
-
-func resize(data []byte, size int64) []byte {
-	if size <= int64(len(data)) {
-		return data[:size:size]
-	}
-	return append(data, make([]byte, size-int64(len(data)))...)
 }
 
 func (n *node) change(c change) {
-	if n.sharesData {
-		n.data, n.sharesData = slices.Clone(n.data), false
-	}
-	n.data = c.apply(n.data)
+	c.apply(&n.data)
 	n.pending = append(n.pending, c)
 }
 
@@ -98,7 +85,7 @@ func (f *file) ReadVec(buffers [][]byte, offset int64) (n int, err error) {
 		return 0, fail("read", f.name, err)
 	}
 	for _, b := range buffers {
-		had := copy(b, f.node.data[min(offset+int64(n), int64(len(f.node.data))):])
+		had := f.node.data.read(b, offset+int64(n))
 		n += had
 		if had < len(b) {
 			return n, io.EOF
@@ -159,7 +146,7 @@ func (f *file) Size() (int64, error) {
 		return 0, err
 	}
 	defer f.fs.lock.Unlock()
-	return int64(len(f.node.data)), nil
+	return f.node.data.size, nil
 }
 
 func (f *file) Truncate(size int64) error {
@@ -192,10 +179,10 @@ func (f *file) Allocate(offset, n int64) error {
 	}
 	size := offset + n
 	if err = f.fs.room(f.node, size); err != nil { // keep the partial allocation, as ext4 does
-		size = (int64(len(f.node.data)) + f.fs.space - f.fs.used()) &^ (dio.BlockSize - 1)
+		size = (f.node.data.size + f.fs.space - f.fs.used()) &^ (dio.BlockSize - 1)
 		err = fail("allocate", f.name, err)
 	}
-	if size > int64(len(f.node.data)) {
+	if size > f.node.data.size {
 		f.node.change(change{size: size})
 	}
 	return err
@@ -226,10 +213,7 @@ func (f *file) Sync() error {
 			doubtful = append(doubtful, c)
 			continue
 		}
-		if f.node.sharesDurable {
-			f.node.durable, f.node.sharesDurable = slices.Clone(f.node.durable), false
-		}
-		f.node.durable = c.apply(f.node.durable)
+		c.apply(&f.node.durable)
 	}
 	f.node.pending = doubtful
 	return nil

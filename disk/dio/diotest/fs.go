@@ -41,11 +41,9 @@ type FS struct {
 // A node is a file or a folder.
 type node struct {
 	folder  bool
-	data    []byte // the current content
-	durable []byte // the content at the last Sync
+	data    content // the current content
+	durable content // the content at the last Sync
 	pending []change
-	// Crash shares unchanged content between file systems. These flags mean that a change must first copy it.
-	sharesData, sharesDurable bool
 }
 
 // A rename is a directory change that no SyncFolder has covered. If `source` is empty, the change creates `target`. If
@@ -243,7 +241,7 @@ func (m *FS) List(name string) ([]fs.FileInfo, error) {
 func (m *FS) list(folder string) (infos []fs.FileInfo) {
 	for name, n := range m.names {
 		if name != "." && path.Dir(name) == folder {
-			infos = append(infos, info{path.Base(name), int64(len(n.data)), n.folder})
+			infos = append(infos, info{path.Base(name), n.data.size, n.folder})
 		}
 	}
 	slices.SortFunc(infos, func(a, b fs.FileInfo) int { return strings.Compare(a.Name(), b.Name()) })
@@ -325,14 +323,14 @@ func (m *FS) Space() (free, total int64, err error) {
 
 func (m *FS) used() (sum int64) {
 	for _, n := range m.names {
-		sum += int64(len(n.data))
+		sum += n.data.size
 	}
 	return sum
 }
 
 // room returns ENOSPC if the file n cannot grow to the given size.
 func (m *FS) room(n *node, size int64) error {
-	if more := size - int64(len(n.data)); m.space > 0 && more > 0 && m.used()+more > m.space {
+	if more := size - n.data.size; m.space > 0 && more > 0 && m.used()+more > m.space {
 		return syscall.ENOSPC
 	}
 	return nil
