@@ -42,7 +42,7 @@ type Options struct {
 	ForceRepair bool
 	// BackUp makes the repair after a crash copy the data file to its BackupName before it drops any part of it.
 	BackUp bool
-	// Warn, unless nil, is told when the repair after a crash has dropped any part of a table.
+	// Warn, unless nil, is called when the repair after a crash has dropped any part of a table.
 	Warn func(string)
 	// Unchecked disables checksums. It is for tables that do not outlive the process.
 	Unchecked bool
