@@ -26,9 +26,10 @@ func capMemory(t *testing.T, capMB int) {
 	t.Setenv("GOMEMLIMIT", fmt.Sprint((capMB-programMB)*9/10, "MiB"))
 }
 
-// timeLimit is the processor time that a request may take in the long tier. A full packet takes up to 8 s on a busy
-// machine if the cost is linear, and many minutes if it is quadratic.
-const timeLimit = 20 * time.Second
+// timeLimit is the processor time that a request may take in the long tier. If the cost is linear, a full packet
+// takes up to 30 s on a busy machine, much of it for garbage collection near the memory limit. If the cost is quadratic,
+// it takes many minutes.
+const timeLimit = time.Minute
 
 // measure runs a request, and checks the process's peak memory. The long tier also checks the request's processor time.
 func measure(t *testing.T, pid, capMB int, request func()) {
@@ -51,7 +52,7 @@ func measure(t *testing.T, pid, capMB int, request func()) {
 // endRunaway makes a process print its stacks and exit if it uses far too much CPU time before the channel `done` is
 // closed.
 func endRunaway(pid int, done <-chan struct{}) {
-	ticksMax := testenv.Scale(700, 2500) // clock ticks of 10 ms
+	ticksMax := testenv.Scale(700, 7000) // clock ticks of 10 ms
 	ticks := func() (user int) {
 		stat, _ := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 		if fields := strings.Fields(string(stat)); len(fields) > 13 {
