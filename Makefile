@@ -108,9 +108,9 @@ peers:
 	@if [ -n "$$PANDA_NO_INSTALL" ]; then echo "peers: not installed, since PANDA_NO_INSTALL is set"; \
 	else for script in $$(find . -name install-peers.sh ! -path './.cache/*' | sort); do sh $$script; done; fi
 
-# The packages with the most concurrency, which the gate runs under the race detector. InnoDB and SQL are left to
-# test-long, because their race build alone takes minutes.
-SHARED = ./netio/... ./slab/effects ./wire/worker ./wire/redis ./disk/buffer ./cluster/link
+# The packages with the most concurrency, which the gate runs under the race detector. InnoDB, SQL and Redis are left
+# to test-long, because each of them takes minutes.
+SHARED = ./netio/... ./slab/effects ./wire/worker ./disk/buffer ./cluster/link
 
 # The race detector skips these tests. They are slow under it and would reveal nothing, because they have only one
 # goroutine or because a shorter test covers the same code.
