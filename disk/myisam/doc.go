@@ -31,8 +31,8 @@
 // also tear a write that spans several pages or sectors.
 //
 // Accounts and stored programs must survive both, so the update of a catalog's row first appends an undo record to the
-// .MYI file. It removes the record once the new row is synced. Recovery applies a record that has the header's stamp
-// (see below). The numbers are big-endian:
+// .MYI file. It removes the record once the new row is synced. On a full disk, the update runs without the record.
+// Recovery applies a record that has the header's stamp (see below). The numbers are big-endian:
 //
 //	stamp (8) | size of the .MYD (8) | for each block to be overwritten: offset (8), length (8), its bytes
 //	length of all this (8) | its CRC-32C (4) | "\xffUN1"

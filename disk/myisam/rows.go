@@ -52,7 +52,7 @@ type Options struct {
 	// IsTransient reports whether the table at a path is dropped after a crash. It may be nil.
 	IsTransient func(path string) bool
 	// IsCatalog reports whether the table at a path holds accounts or stored programs. The update of a row in such
-	// a table is atomic, at the cost of three syncs. It may be nil.
+	// a table is atomic unless the disk is full, at the cost of three syncs. It may be nil.
 	IsCatalog func(path string) bool
 }
 

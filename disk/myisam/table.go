@@ -238,6 +238,9 @@ func (t *table) scan(s *disk.Scan) (*changingCursor, error) {
 func (c *changingCursor) Next() (*disk.Row, error) {
 	c.store.mu.RLock()
 	defer c.store.mu.RUnlock()
+	if c.store.failed != nil { // a row may be torn, or a key incomplete
+		return nil, c.store.failed
+	}
 	if c.changes != c.store.changes {
 		c.changes, c.window.size = c.store.changes, c.store.header.State.DataBytes
 		if c.keys != nil {

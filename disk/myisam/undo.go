@@ -47,7 +47,7 @@ func (s *store) changeRowAtomically(old, r *record, offset int64) error {
 	case isSaved, isDiskFull(err): // a password must be changeable on a full disk, even without the protection
 		if err = s.changeRow(old, r, offset); err != nil && !isUndone(err) {
 			s.awaitsUndo = isSaved
-			return err
+			return errors.Join(err, u.restore(s.data)) // recovery may have no record
 		}
 	default:
 		err = undoneError{err}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"maps"
 	"math/rand/v2"
+	"strings"
 	"syscall"
 	"testing"
 
@@ -72,6 +73,48 @@ func TestInterruptedUpdate(t *testing.T) {
 				if m = whole; round%20 == 19 {
 					must(t, Open(m, options).Optimize(definition, nil))
 				}
+			}
+		})
+	}
+}
+
+// TestFailedUpdate tears the write of a row while the table stays open. Nobody may read the torn row, and a catalog must
+// get its old row back, even if the disk had no space for the undo record.
+func TestFailedUpdate(t *testing.T) {
+	for _, name := range []string{"table", "catalog", "catalog on a full disk"} {
+		t.Run(name, func(t *testing.T) {
+			options := Options{Write: true, IsCatalog: func(string) bool { return name != "table" }}
+			m, definition := newMemoryTable(t)
+			e, old := Open(m, options), strings.Repeat("o", 40)
+			held, err := e.Open(definition)
+			must(t, err)
+			_, err = upsert(e, definition, [][]byte{number(0), nil, []byte(old)})
+			must(t, err)
+			isTorn := false
+			m.Before(func(event diotest.Event) error {
+				switch {
+				case event.Call != "write" || isTorn:
+				case event.Name == "t.MYD":
+					isTorn = true
+					return syscall.EIO
+				case strings.HasSuffix(name, "full disk") && event.Size > len(old): // the undo record
+					return syscall.ENOSPC
+				}
+				return nil
+			})
+			if _, err = upsert(e, definition, [][]byte{number(0), nil, bytes.ToUpper([]byte(old))}); !errors.Is(err, syscall.EIO) {
+				t.Fatalf("the update returns %v", err)
+			}
+			for _, index := range []int{-1, 0} {
+				c, err := held.Scan(&disk.Scan{Index: index})
+				must(t, err)
+				if row, err := c.Next(); !errors.Is(err, ErrDamaged) {
+					t.Errorf("index %d returns %v and %v", index, row, err)
+				}
+			}
+			must(t, held.Close())
+			if have := blobsByKey(t, Open(m, options), definition)[0]; name != "table" && have != old {
+				t.Errorf("the row is %q after recovery", have)
 			}
 		})
 	}
