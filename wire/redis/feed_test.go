@@ -3,7 +3,7 @@ package redis
 import (
 	"fmt"
 	"math/rand/v2"
-	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -112,11 +112,18 @@ func differing(c *rigClient, reader *redistest.Client) (text string) {
 // The function `settled` removes the fields that are not replicated or that depend on the implementation.
 func settled(reply string) string {
 	v, _, _ := resp.ParseValue([]byte(reply))
-	text := showValue(v)
-	for _, name := range []string{"seen-time", "radix-tree-keys", "radix-tree-nodes"} {
-		text = regexp.MustCompile(`"`+name+`" :"?\d+"?`).ReplaceAllString(text, "")
+	clearFields(v, "seen-time", "radix-tree-keys", "radix-tree-nodes")
+	return showValue(v)
+}
+
+// clearFields replaces the integers that follow the given names, at any depth.
+func clearFields(v resp.Value, names ...string) {
+	for i, part := range v.Values {
+		if i > 0 && part.Kind == ':' && slices.Contains(names, string(v.Values[i-1].Text)) {
+			v.Values[i].Text = nil
+		}
+		clearFields(part, names...)
 	}
-	return text
 }
 
 // replicatedCommands returns the commands that a feed produces for the pending changes.
