@@ -26,7 +26,10 @@ func TestContentEqualsSlice(t *testing.T) {
 			contents[i].resize(int64(at))
 			models[i] = extend(models[i], at)[:at]
 		default:
-			p := bytes.Repeat([]byte{byte(random.IntN(4))}, 1+position()/2)
+			p, factor := make([]byte, 1+position()/2), random.IntN(4) // some writes are all zeros
+			for j := range p {
+				p[j] = byte((step + j) % 251 * factor)
+			}
 			contents[i].write(p, int64(at))
 			models[i] = extend(models[i], at+len(p))
 			copy(models[i][at:], p)
