@@ -4,6 +4,7 @@ import (
 	"embed"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/collation"
@@ -39,8 +40,26 @@ type catalog struct {
 	laterColumns *disk.Table // COLUMNS, if panda_reported_version is after 5.5
 }
 
-// New parses the recorded table definitions. foldNames is lower_case_table_names=1.
+type catalogKey struct {
+	personality personality.Personality
+	foldNames   bool
+}
+
+// catalogs maps a catalogKey to its *catalog. Catalogs are immutable, so the servers of a process share them.
+var catalogs sync.Map
+
+// New returns the tables of a personality. foldNames is lower_case_table_names=1.
 func New(p personality.Personality, foldNames bool) *Tables {
+	key := catalogKey{p, foldNames}
+	c, found := catalogs.Load(key)
+	if !found {
+		c, _ = catalogs.LoadOrStore(key, newCatalog(p, foldNames))
+	}
+	return &Tables{catalog: c.(*catalog)}
+}
+
+// newCatalog parses the recorded table definitions.
+func newCatalog(p personality.Personality, foldNames bool) *catalog {
 	c := &catalog{personality: p, tables: map[string]*disk.Table{}}
 	err := c.load()
 	if err == nil && p.HasDictionaryCatalog() {
@@ -52,7 +71,7 @@ func New(p personality.Personality, foldNames bool) *Tables {
 	if err != nil {
 		panic("BUG: information: " + err.Error())
 	}
-	return &Tables{catalog: c}
+	return c
 }
 
 // load adds the definitions of MySQL 5.5.
