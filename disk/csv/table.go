@@ -127,10 +127,10 @@ func (t *table) Close() error {
 	defer t.mu.Unlock()
 	err := t.renew()
 	t.closed = true
-	if t.file == nil || err != nil {
+	if t.file == nil {
 		return err
 	}
-	if t.used && !t.isReplaced() {
+	if err == nil && t.used && !t.isReplaced() {
 		err = t.seal()
 	}
 	err = errors.Join(err, t.file.release())
