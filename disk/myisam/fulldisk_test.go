@@ -2,8 +2,10 @@ package myisam
 
 import (
 	"bytes"
+	"errors"
 	"math/rand/v2"
 	"slices"
+	"syscall"
 	"testing"
 
 	"github.com/pandabeardb/panda/disk"
@@ -66,5 +68,64 @@ func TestFullDiskDoesNoDamage(t *testing.T) {
 		must(t, checkCopy(t, m))
 		_, err = e.Verify(definition, func(err error) { t.Error(err) })
 		must(t, err)
+	}
+}
+
+// shiftKeys moves each of n rows to a higher key in one statement, until a change fails. That splits pages, and merges
+// them again before they were flushed.
+func shiftKeys(t *testing.T, tx disk.Transaction, rows disk.OpenTable, n int) (moved int, err error) {
+	for ; moved < n; moved++ {
+		if err = tx.Update(rows, find(t, rows, moved), blobRow(moved+100000, 16)); err != nil {
+			break
+		}
+	}
+	return moved, err
+}
+
+// TestFailuresInLongStatements fills the disk, or fails one write of the index file, during a statement that changes
+// many keys. A full disk does no damage. After an I/O error, recovery finds every row, with its old or its new key.
+func TestFailuresInLongStatements(t *testing.T) {
+	for round := range 24 {
+		m, definition := newMemoryTable(t)
+		e, n, isFull := Open(m, Options{Write: true}), 300+round*19, round%2 == 0
+		rows, err := e.Open(definition)
+		must(t, err)
+		tx, err := e.Begin(disk.TransactionOptions{})
+		must(t, err)
+		for key := range n {
+			must(t, tx.Insert(rows, blobRow(key, 20)))
+		}
+		must(t, tx.Commit())
+		if pages := 0; isFull {
+			m.SetSpace(1)
+		} else {
+			m.Before(func(e diotest.Event) error {
+				if e.Call == "write" && e.Name == "t.MYI" && e.Size == keyBlockUnit {
+					if pages++; pages == 1+round/2%4 {
+						return syscall.EIO
+					}
+				}
+				return nil
+			})
+		}
+		moved, err := shiftKeys(t, tx, rows, n)
+		err = errors.Join(err, tx.Commit())
+		if isFull && (moved < n || find(t, rows, 100000) == nil) || !isFull && !errors.Is(err, syscall.EIO) {
+			t.Fatalf("round %d: %d of %d rows were moved: %v", round, moved, n, err)
+		}
+		m.SetSpace(0)
+		must(t, rows.Close())
+		if isFull {
+			_, err = e.Verify(definition, func(err error) { t.Error(err) })
+			must(t, err)
+		}
+		have := blobsByKey(t, e, definition)
+		for key := range n {
+			_, isOld := have[key]
+			_, isNew := have[key+100000]
+			if isOld == isNew || key < moved && isOld || key > moved && isNew {
+				t.Fatalf("round %d: %d rows were moved, and row %d is old: %v, new: %v", round, moved, key, isOld, isNew)
+			}
+		}
 	}
 }

@@ -1,7 +1,6 @@
 package myisam
 
 import (
-	"encoding/binary"
 	"slices"
 
 	"github.com/pandabeardb/panda/disk"
@@ -53,17 +52,17 @@ func (s *store) checkIndexRoom() error {
 		return nil
 	}
 	free := slices.Clone(s.header.State.FreePages)
-	var next [8]byte
 	for _, t := range s.trees {
 		for i := 0; t != nil && i < reservePages; i++ {
 			at := &free[t.key.BlockBytes/keyBlockUnit-1]
 			if *at < 0 {
 				return errFull
 			}
-			if _, err := s.index.ReadAt(next[:], *at); err != nil {
+			next, err := s.nextFreePage(*at)
+			if err != nil {
 				return err
 			}
-			*at = int64(binary.BigEndian.Uint64(next[:]))
+			*at = next
 		}
 	}
 	return nil

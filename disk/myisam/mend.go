@@ -84,6 +84,9 @@ func (e *Engine) restoreHeader(table string, damaged *Header) (restored bool, er
 
 // IsSuspect reports whether the table may need Mend. The table may be open.
 func (e *Engine) IsSuspect(t *disk.Table) bool {
+	if e.hasFailed(t.Path) {
+		return true
+	}
 	h, err := ReadHeader(e.disk, t.Path+".MYI")
 	if err != nil {
 		return false
@@ -94,6 +97,18 @@ func (e *Engine) IsSuspect(t *disk.Table) bool {
 	}
 	saved, _ := e.validSums(t.Path, h) // nil if the header is damaged
 	return saved == nil || h.overfilled || slices.Contains(saved.data.sums, unknownSum) && !h.unclean() || size != h.State.DataBytes || e.Mismatch(t) != nil
+}
+
+// hasFailed reports whether a table is open, and a change of it has failed halfway. Closing it leads to its recovery.
+func (e *Engine) hasFailed(path string) bool {
+	s := e.opened(path)
+	if s == nil {
+		return false
+	}
+	defer s.release()
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	return s.failed != nil
 }
 
 // findDamage returns a closed table's first Mismatch, or else the damage that Verify finds.

@@ -34,8 +34,8 @@ func (t *table) AnalyzeKeys(nullsEqual bool) (changed bool, err error) {
 	s := t.store
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.header.State.Changed&stateNotAnalyzed == 0 {
-		return false, nil
+	if s.failed != nil || s.header.State.Changed&stateNotAnalyzed == 0 {
+		return false, s.failed
 	}
 	var counted []int64
 	for i, x := range s.trees {

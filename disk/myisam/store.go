@@ -43,7 +43,8 @@ type store struct {
 	state       []byte  // buffer for the state
 	keys        [][]byte
 	watchers    []watcher
-	paging      sync.Mutex // guards the trees' cached pages
+	unwritten   map[int64]freePage // the freed key pages for which the disk had no space, by offset
+	paging      sync.Mutex         // guards the trees' cached pages
 }
 
 // opened returns a new reference to a table's store, or nil if the table is not open for writing.
@@ -272,16 +273,16 @@ func (s *store) flush() error {
 	if !s.dirty || s.awaitsUndo {
 		return nil
 	}
+	err := s.writeFreePages()
 	for _, t := range s.trees {
-		if t == nil {
-			continue
+		if t != nil && err == nil {
+			err = t.flush()
 		}
-		err := t.flush()
-		if s.lacksRoom = isDiskFull(err); s.lacksRoom {
-			return err
-		} else if err != nil {
-			return s.fail(err)
-		}
+	}
+	if s.lacksRoom = isDiskFull(err); s.lacksRoom {
+		return err
+	} else if err != nil {
+		return s.fail(err)
 	}
 	s.header.State.writes = max(s.header.State.writes+1, 1)
 	s.updateDigest()

@@ -448,11 +448,12 @@ func (t *tree) add() (*node, error) {
 		}
 		s.IndexBytes += int64(t.key.BlockBytes)
 	} else {
-		var next [8]byte
-		if _, err := t.store.index.ReadAt(next[:], offset); err != nil {
+		next, err := t.store.nextFreePage(offset)
+		if err != nil {
 			return nil, err
 		}
-		*free = int64(binary.BigEndian.Uint64(next[:]))
+		*free = next
+		delete(t.store.unwritten, offset)
 	}
 	n := &node{offset: offset, changed: true}
 	t.store.paging.Lock()
@@ -464,18 +465,20 @@ func (t *tree) add() (*node, error) {
 // drop frees a page.
 func (t *tree) drop(n *node) error {
 	free := &t.store.header.State.FreePages[t.key.BlockBytes/keyBlockUnit-1]
-	page := make([]byte, t.key.BlockBytes)
-	binary.BigEndian.PutUint64(page, uint64(*free))
+	page := freePage{t.key.BlockBytes, *free}
 	*free = n.offset
 	t.store.paging.Lock()
 	defer t.store.paging.Unlock()
 	delete(t.nodes, n.offset)
-	_, err := t.store.index.WriteAt(page, n.offset)
-	return err
+	return t.store.releasePage(n.offset, page)
 }
 
-// flush writes the pages that were changed.
+// flush writes the pages that were changed. After a failed change, a node may exceed its page, and recovery rebuilds the
+// keys anyway.
 func (t *tree) flush() error {
+	if t.store.failed != nil {
+		return nil
+	}
 	t.store.paging.Lock()
 	defer t.store.paging.Unlock()
 	for _, n := range t.nodes {

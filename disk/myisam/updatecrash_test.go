@@ -112,6 +112,14 @@ func TestFailedUpdate(t *testing.T) {
 					t.Errorf("index %d returns %v and %v", index, row, err)
 				}
 			}
+			c, err := held.(*table).ScanPositions(nil, func() ([]int64, bool) { return []int64{0}, true })
+			must(t, err)
+			if row, err := c.Next(); !errors.Is(err, ErrDamaged) {
+				t.Errorf("a fulltext search returns %v and %v", row, err)
+			}
+			if !e.IsSuspect(definition) {
+				t.Error("REPAIR TABLE would skip the table")
+			}
 			must(t, held.Close())
 			if have := blobsByKey(t, Open(m, options), definition)[0]; name != "table" && have != old {
 				t.Errorf("the row is %q after recovery", have)

@@ -30,6 +30,9 @@ func (t *table) Watch(columns []bool, notify func(position int64, row *disk.Row,
 	s := t.store
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if s.failed != nil {
+		return s.failed
+	}
 	c := t.newCursor(&disk.Scan{Columns: columns}, windowScan)
 	c.window.size = s.header.State.DataBytes
 	for {
@@ -125,6 +128,9 @@ func (c *positionCursor) nextFound() (*disk.Row, error) {
 	s := c.store
 	s.mu.RLock()
 	defer s.mu.RUnlock()
+	if s.failed != nil {
+		return nil, s.failed
+	}
 	if !c.searched || c.rewrites != s.rewrites {
 		positions, ok := c.find()
 		if c.found += int64(len(positions)); !ok || c.searched && c.found > searchesPerScan*s.header.State.Records {
