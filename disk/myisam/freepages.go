@@ -30,6 +30,9 @@ func (s *store) releasePage(offset int64, p freePage) error {
 }
 
 func (s *store) writeFreePages() error {
+	if s.failed != nil { // see tree.flush
+		return nil
+	}
 	for offset, p := range s.unwritten {
 		if err := s.writeFreePage(offset, p); err != nil {
 			return err

@@ -129,3 +129,40 @@ func TestFailuresInLongStatements(t *testing.T) {
 		}
 	}
 }
+
+// TestPagesFreedOnFullDisk frees pages that were never written. They reach the file once there is space. If the table fails
+// before that, it can be closed without them.
+func TestPagesFreedOnFullDisk(t *testing.T) {
+	const n = 500
+	for _, fails := range []bool{false, true} {
+		m, definition := newMemoryTable(t)
+		e := Open(m, Options{Write: true})
+		rows, err := e.Open(definition)
+		must(t, err)
+		tx, err := e.Begin(disk.TransactionOptions{})
+		must(t, err)
+		for key := range n {
+			must(t, tx.Insert(rows, blobRow(key, 20)))
+		}
+		m.SetSpace(1)
+		for key := n - 1; key >= 10; key-- {
+			must(t, tx.Delete(rows, find(t, rows, key)))
+		}
+		s := rows.(*table).store
+		if err = tx.Commit(); !isDiskFull(err) || len(s.unwritten) == 0 {
+			t.Fatalf("%d free pages wait, and the commit returns %v", len(s.unwritten), err)
+		}
+		if fails {
+			s.fail(syscall.EIO)
+		} else {
+			m.SetSpace(0)
+		}
+		must(t, rows.Close())
+		m.SetSpace(0)
+		if have := blobsByKey(t, e, definition); len(have) != 10 {
+			t.Errorf("%d rows are left", len(have))
+		}
+		_, err = e.Verify(definition, func(err error) { t.Error(err) })
+		must(t, err)
+	}
+}

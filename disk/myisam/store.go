@@ -316,6 +316,9 @@ func (s *store) makeKeys(into [][]byte, r *record) [][]byte {
 // duplicate returns the unique key in which a row conflicts with another row, or -1. `old` holds the row's previous
 // keys, if any.
 func (s *store) duplicate(keys, old [][]byte) (int, error) {
+	if s.failed != nil { // the keys may not match the rows
+		return 0, s.failed
+	}
 	for i, t := range s.trees {
 		if t == nil || t.key.Flags&disk.IndexUnique == 0 || t.hasNull(keys[i]) {
 			continue

@@ -117,6 +117,11 @@ func TestFailedUpdate(t *testing.T) {
 			if row, err := c.Next(); !errors.Is(err, ErrDamaged) {
 				t.Errorf("a fulltext search returns %v and %v", row, err)
 			}
+			tx, err := e.Begin(disk.TransactionOptions{})
+			must(t, err)
+			if err = tx.Insert(held, blobRow(0, 1)); !errors.Is(err, ErrDamaged) { // INSERT IGNORE would hide a duplicate
+				t.Errorf("an insert returns %v", err)
+			}
 			if !e.IsSuspect(definition) {
 				t.Error("REPAIR TABLE would skip the table")
 			}
