@@ -63,7 +63,8 @@ func (r *registers) check(s store, i int, report func(string, ...any)) error {
 		return nil
 	}
 	if at := slices.IndexFunc(k.pending, func(v int) bool { return got == valueOf(k.key, v) }); at >= 0 {
-		k.current, k.pending = k.pending[at], slices.Delete(k.pending, at, at+1)
+		k.current = k.pending[at]
+		k.pending = slices.Delete(k.pending, at, at+1)
 	} else {
 		report("read %.40q (%d bytes), which does not fit %+v", got, len(got), *k)
 	}
