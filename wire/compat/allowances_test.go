@@ -49,13 +49,15 @@ var allowances = []allowance{
 	{
 		name: "reset",
 		reason: "Closing a connection with unread input (the end marker after quit) resets it. If the replies exceed the " +
-			"socket buffers, the client loses those that it has not yet read.",
-		holds: func(_ burst, original, ours answer) bool {
+			"socket buffers, the client loses those that it has not yet read. If the request exceeds them, a varying " +
+			"number of the original's replies is lost.",
+		holds: func(b burst, original, ours answer) bool {
 			shorter, longer := original.text, ours.text
+			isLarge := len(b.bytes("_", anyTokens)) > socketsHold
 			if len(shorter) > len(longer) {
-				shorter, longer = longer, shorter
+				shorter, longer, isLarge = longer, shorter, false
 			}
-			return original.end == closed && ours.end == closed && len(longer) > socketsHold && strings.HasPrefix(longer, shorter)
+			return original.end == closed && ours.end == closed && (isLarge || len(longer) > socketsHold) && strings.HasPrefix(longer, shorter)
 		},
 	},
 	{
@@ -213,6 +215,8 @@ func TestAllowances(t *testing.T) {
 	check("reset", lines, answer{large[:100], closed}, answer{large, closed})
 	check("reset", lines, answer{large, closed}, answer{large[:100], closed})
 	check("different", lines, answer{"y", closed}, answer{large, closed})
+	check("reset", texts(large), answer{"a\n", closed}, answer{"a\nb\n", closed})
+	check("different", texts(large), answer{"a\nb\n", closed}, answer{"a\n", closed})
 
 	joined := texts("get a\xff" + strings.Repeat("k", 260) + "\r\n")
 	check("forgotten", joined, answer{"CLIENT_ERROR x\r\n", answered}, answer{"END\r\nCLIENT_ERROR x\r\n", answered})

@@ -303,18 +303,22 @@ func (d *duel) report(s script, left, right []answer) string {
 	for i, b := range s {
 		fmt.Fprintf(&out, "connection %d, cuts %d\n", i+1, b.cuts)
 		for _, c := range b.commands {
-			out.WriteString(escapeLines("  > ", clip(string(c.bytes("_", []string{"(cas)", "(cas)", "(cas)", "(cas)"})))))
+			out.WriteString(escapeLines("  > ", clip(string(c.bytes("_", anyTokens)))))
 		}
 		if _, ok := d.agreeOn(b, left[i], right[i]); ok {
 			out.WriteString(left[i].print("  < "))
 			continue
 		}
 		l, r := left[i], right[i]
+		fmt.Fprintf(&out, "  the original sent %d bytes, and ours %d\n", len(l.text), len(r.text))
 		l.text, r.text = apart(l.text, r.text)
 		out.WriteString(l.print("  original < ") + r.print("  ours     < "))
 	}
 	return out.String()
 }
+
+// anyTokens stand in for the CAS tokens of a request that is not sent.
+var anyTokens = []string{"(cas)", "(cas)", "(cas)", "(cas)"}
 
 // The function `apart` removes the leading lines that two texts have in common, except the last of them.
 func apart(a, b string) (string, string) {
