@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"regexp"
+	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -36,6 +38,9 @@ func TestPlanReuse(t *testing.T) {
 		a.warnings, b.warnings = sorted(a.warnings), sorted(b.warnings) // other values may make the planner choose another index
 		kind, want, have := a.apart(&b, strings.Contains(text, " order by 1"))
 		if kind == "" || kind == "order" { // without ORDER BY, another index may return the rows in another order
+			return true
+		}
+		if kind == "origins" && slices.EqualFunc(a.origins, b.origins, equalExceptGroupFlag) {
 			return true
 		}
 		t.Errorf("%s of %s\n\twant %s\n\thave %s", kind, text, want, have)
@@ -87,4 +92,18 @@ func TestPlanReuse(t *testing.T) {
 			}
 		}
 	}
+}
+
+// equalExceptGroupFlag compares the origins of two result columns. As in MySQL, GROUP_FLAG is set only if the plan groups in
+// a temporary table.
+func equalExceptGroupFlag(a, b string) bool {
+	const groupFlag = 1 << 15
+	split := func(origin string) (string, int) {
+		name, text, _ := strings.Cut(origin, " flags ")
+		flags, _ := strconv.Atoi(text)
+		return name, flags &^ groupFlag
+	}
+	nameA, flagsA := split(a)
+	nameB, flagsB := split(b)
+	return nameA == nameB && flagsA == flagsB
 }
