@@ -96,7 +96,7 @@ test: peers
 	exit $$status
 
 # The long tier: whole suites, all clients, crash loops, new seeds, all race tests and cross builds. For all packages,
-# it takes hours.
+# it takes hours. Run it on an otherwise idle machine, because the originals' suites have their own time limits.
 test-long: export PANDA_TEST = long
 test-long: peers cross
 	@status=0; \
