@@ -473,8 +473,8 @@ func (t *tree) drop(n *node) error {
 	return t.store.releasePage(n.offset, page)
 }
 
-// flush writes the pages that were changed. After a failed change, a node may exceed its page, and recovery rebuilds the
-// keys anyway.
+// flush writes the pages that were changed. It writes nothing after a failed change, because a node may then exceed its
+// page, and recovery rebuilds the keys anyway.
 func (t *tree) flush() error {
 	if t.store.failed != nil {
 		return nil

@@ -317,7 +317,7 @@ func (d *duel) report(s script, left, right []answer) string {
 	return out.String()
 }
 
-// anyTokens stand in for the CAS tokens of a request that is not sent.
+// anyTokens are placeholders for the CAS tokens of a request that is not sent.
 var anyTokens = []string{"(cas)", "(cas)", "(cas)", "(cas)"}
 
 // The function `apart` removes the leading lines that two texts have in common, except the last of them.
