@@ -75,10 +75,18 @@ func exchange(t *testing.T, c net.Conn, text, want string) {
 		t.Fatal(err)
 	}
 	got := make([]byte, len(want))
-	n, err := io.ReadFull(c, got)
+	n, err := io.ReadFull(patientReader{c}, got)
 	if string(got[:n]) != want {
-		t.Fatalf("%.2000q got the reply %.2000q (%v), want %.2000q", text, got[:n], err, want)
+		t.Fatalf("%.2000q got the reply %.2000q (%d of %d bytes, %v), want %.2000q", text, got[:n], n, len(want), err, want)
 	}
+}
+
+// A patientReader limits the wait for each read, so that a long reply may take longer than `patience` in total.
+type patientReader struct{ net.Conn }
+
+func (r patientReader) Read(p []byte) (int, error) {
+	r.SetReadDeadline(time.Now().Add(patience))
+	return r.Conn.Read(p)
 }
 
 func TestServesTCPOfBothFamilies(t *testing.T) {
