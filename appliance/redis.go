@@ -258,7 +258,7 @@ func storeCapacity() int64 {
 			limit = have
 		}
 	}
-	return min(limit, slab.MaxLimit)
+	return min(limit, slab.MaxCapacity)
 }
 
 // Bounds of the memory for replies that Redis's clients have not read.

@@ -63,6 +63,8 @@ const (
 	// MaxLimit is the amount of memory that both a reference in an index slot and the 32-bit number of an index segment
 	// can address: 4 TiB.
 	MaxLimit = 1 << min(refBits+refShift, 32+segShift)
+	// MaxCapacity is the largest limit that a caller should derive from the machine's memory. Only race builds lower it.
+	MaxCapacity = min(MaxLimit, pages.CheapMax)
 
 	// shardsPerCore keeps the chance that two cores contend for a shard near 1 in 100. shardBytes keeps the smallest
 	// index (one segment per shard) near 2 % of a small limit.

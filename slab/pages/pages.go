@@ -3,6 +3,7 @@
 package pages
 
 import (
+	"math"
 	"os"
 	"unsafe"
 
@@ -15,6 +16,9 @@ type Mapping struct{ raw, Bytes []byte }
 // Growable reports that reserving extra address space costs nothing, so the limit can later be raised to the size of
 // physical memory.
 const Growable = true
+
+// CheapMax is the size up to which a reservation is cheap.
+const CheapMax = math.MaxInt64
 
 // Reserve maps n bytes of inaccessible address space. It uses no memory, and does not count as committed under strict
 // overcommit (overcommit_memory=2).

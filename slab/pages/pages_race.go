@@ -14,6 +14,9 @@ type Mapping struct{ Bytes []byte }
 // Growable is false, because a reservation uses real memory in race builds.
 const Growable = false
 
+// CheapMax is small, because Go clears all of a reservation that reuses the memory of an earlier one.
+const CheapMax = 512 << 20
+
 // Reserve takes the memory from the Go heap.
 func Reserve(n int) (Mapping, error) { return Mapping{make([]byte, n)}, nil }
 
