@@ -250,7 +250,7 @@ func chooseMemory(c *config.Config) {
 	c.Memcache.Settings.MaxBytes = max(storeCapacity(), memoryOutside, c.Memcache.Settings.MaxBytes)
 }
 
-// storeCapacity returns the memory that the machine or cgroup has for keys.
+// storeCapacity returns the memory that the machine or cgroup has for keys, at most slab.MaxCapacity.
 func storeCapacity() int64 {
 	limit := int64(memoryUnknown)
 	for i, b := range memoryBounds() {

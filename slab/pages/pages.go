@@ -17,7 +17,7 @@ type Mapping struct{ raw, Bytes []byte }
 // physical memory.
 const Growable = true
 
-// CheapMax is the size up to which a reservation is cheap.
+// CheapMax is the size up to which a reservation is cheap. There is no such bound in this build.
 const CheapMax = math.MaxInt64
 
 // Reserve maps n bytes of inaccessible address space. It uses no memory, and does not count as committed under strict

@@ -14,7 +14,7 @@ type Mapping struct{ Bytes []byte }
 // Growable is false, because a reservation uses real memory in race builds.
 const Growable = false
 
-// CheapMax is small, because Go clears all of a reservation that reuses the memory of an earlier one.
+// CheapMax is small, because Go zeroes reused heap memory, which makes the whole reservation resident.
 const CheapMax = 512 << 20
 
 // Reserve takes the memory from the Go heap.
