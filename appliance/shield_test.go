@@ -106,7 +106,7 @@ func (c protectedCache) count(end int) int {
 }
 
 func TestOpenRedisEvictsNoProtectedItems(t *testing.T) {
-	testenv.Slow(t)
+	testenv.LongOnly(t) // the script exceeds the memory limit, and a race build's arena has no room for that
 	for _, policy := range []string{"allkeys-lru", "noeviction"} {
 		for _, items := range []int{4000, 20_000} { // a cache with room, and a full one
 			n, cache := startProtectedCache(t, policy)
