@@ -120,6 +120,9 @@ type Client struct {
 	in   []byte
 }
 
+// replyMax limits the wait for a reply. It allows for a race build on a busy machine.
+const replyMax = time.Minute
+
 // Send writes a request.
 func (c *Client) Send(args ...string) {
 	c.t.Helper()
@@ -132,7 +135,7 @@ func (c *Client) Send(args ...string) {
 func (c *Client) Call(args ...string) []byte {
 	c.t.Helper()
 	c.Send(args...)
-	reply := c.Reply(10 * time.Second)
+	reply := c.Reply(replyMax)
 	if reply == nil {
 		c.t.Fatalf("%q: no reply", args)
 	}
@@ -150,7 +153,7 @@ func (c *Client) Pipeline(requests ...[]string) (replies [][]byte) {
 		c.t.Fatal(err)
 	}
 	for i, args := range requests {
-		reply := c.Reply(10 * time.Second)
+		reply := c.Reply(replyMax)
 		if reply == nil {
 			var before strings.Builder // an earlier request may be the one without a reply
 			for j := max(0, i-60); j < i; j++ {
