@@ -88,7 +88,9 @@ func waitOften(t *testing.T, m *redistest.Client) {
 	t.Helper()
 	from := time.Now()
 	for range 5 {
-		m.Pipeline([]string{"incr", "n"}, []string{"wait", "1", "10000"})
+		if got := string(m.Pipeline([]string{"incr", "n"}, []string{"wait", "1", "10000"})[1]); got != ":1\r\n" {
+			t.Errorf("WAIT: %q", got)
+		}
 	}
 	testenv.Within(t, "WAIT, five times,", time.Since(from), 2*time.Second)
 }
