@@ -263,10 +263,7 @@ func (s *scope) resolveAssignments(c *ModifyPlan, sets []ast.Set) error {
 		}
 		base, at, ok := t.BaseColumn(column)
 		if !ok {
-			if t.Derived != nil {
-				return errno.New(errno.NonUpdatableTable, t.Alias, "UPDATE")
-			}
-			return errno.New(errno.NonupdateableColumn, sets[i].Column.Name)
+			return t.readOnlyError(column, sets[i].Column.Name)
 		}
 		s.planner.deny(t.checkUpdatePrivilege(column, base, at))
 		if base != t {

@@ -310,6 +310,16 @@ func (t *Table) BaseColumn(column int) (table *Table, at int, ok bool) {
 	return t.planner.byNumber[c.Row], c.Column, true
 }
 
+// readOnlyError returns the error of an UPDATE that assigns a column for which BaseColumn fails.
+func (t *Table) readOnlyError(column int, name string) error {
+	if t.mergedView != nil {
+		if _, plain := functions.WithoutCollate(t.mergedView.columns[column]).(*eval.Column); !plain {
+			return errno.New(errno.NonupdateableColumn, name)
+		}
+	}
+	return errno.New(errno.NonUpdatableTable, t.Alias, "UPDATE") // the column belongs to a materialized view or derived table
+}
+
 // qualifyColumn writes the full name of a column into an AST node, for the stored definition of a view.
 func (t *Table) qualifyColumn(c *ast.Column, column int) {
 	c.Table, c.Name, c.Schema = t.Alias, t.Table.Columns[column].Name, ""
