@@ -26,7 +26,7 @@ func (s *shrinker) fails(script []*statement, cost int) bool {
 	}
 	last, want := script[len(script)-1], s.lastOutcome(s.reference, script, false)
 	got := s.lastOutcome(s.suspect, script, false)
-	if compare(last, got, want) != s.difference || got.code != s.got.code || want.code != s.want.code {
+	if compare(last, got, want) != s.difference || got.code != s.got.code || want.code != s.want.code || !s.keepsState(got, want) {
 		return false
 	}
 	for i, text := range s.suspect.applied[:max(len(s.suspect.applied)-1, 0)] { // a smaller definition must have the same meaning on both servers
@@ -42,6 +42,20 @@ func (s *shrinker) fails(script []*statement, cost int) bool {
 		return false
 	}
 	return s.arbiter == nil || compare(last, want, testimony) == "" || compare(last, got, s.lastOutcome(s.arbiter, script, false)) != ""
+}
+
+// keepsState reports whether each query of the state that agrees in the finding still agrees. Otherwise the shrinker could
+// trade the finding for an unrelated one, for example by removing UNLOCK TABLES.
+func (s *shrinker) keepsState(got, want *outcome) bool {
+	agrees := func(a, b *outcome, i int) bool {
+		return i >= len(a.state) || i >= len(b.state) || a.state[i].code == b.state[i].code && a.state[i].digest == b.state[i].digest
+	}
+	for i := range s.got.state {
+		if s.difference == differentState && agrees(s.got, s.want, i) && !agrees(got, want, i) {
+			return false
+		}
+	}
+	return true
 }
 
 // trialCost returns the cost of running a script in a new database, counted in ordinary statements.
