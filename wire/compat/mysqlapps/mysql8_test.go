@@ -1,22 +1,16 @@
 package mysqlapps
 
 import (
-	"os"
 	"testing"
 
 	"github.com/pandabeardb/panda/internal/testenv"
 	"github.com/pandabeardb/panda/wire/compat/mysqld"
 )
 
-// TestMySQL8Applications is TestNewApplications for the 8.4 personality. MySQL 8.4 is the only judge. So nothing
-// outvotes a bug of MySQL that has no rule yet, and the seeds are fixed unless PANDA_TEST_SEED is set.
+// TestMySQL8Applications is TestNewApplications for the 8.4 personality. MySQL 8.4 is the only judge.
 func TestMySQL8Applications(t *testing.T) {
 	testenv.LongOnly(t)
-	first := uint64(100)
-	if os.Getenv("PANDA_TEST_SEED") != "" {
-		first = testenv.Seed(t)
-	}
-	search(t, newMySQL8Bench(t), first, 50_000)
+	search(t, newMySQL8Bench(t), firstSeed(t, 100), 50_000)
 }
 
 func newMySQL8Bench(t *testing.T) *bench {

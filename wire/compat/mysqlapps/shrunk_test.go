@@ -188,6 +188,58 @@ var shrunkRules = []rule{
 	{"panda evaluates LAST_INSERT_ID(id) in an upsert whose earlier assignment has failed", func(f *finding) bool {
 		return f.got.code > 0 && f.got.code == f.want.code && f.says(`, \S+ = LAST_INSERT_ID\(`) && sameState(f.got.withoutVariables(), f.want.withoutVariables())
 	}},
+	{"MySQL treats a row as changed if NULL replaces NULL in a column that has a default, and updates its TIMESTAMP", func(f *finding) bool {
+		const stamped = ` ON UPDATE CURRENT_TIMESTAMP`
+		return f.earlier(stamped) && f.originalAgreesAfter(` DEFAULT ('[^']*'|[-\d.]+)([,)])`, `$2`) && f.agreesAfter(stamped, ``)
+	}},
+	{"5.7 does not reset the aggregates in the HAVING of EXISTS if an outer row has no match", func(f *finding) bool {
+		return f.reference.name == "5.7" && f.says(`EXISTS \(SELECT .* HAVING `) && !f.says(`GROUP BY`) &&
+			f.originalAgreesAfter(`(COUNT\(DISTINCT [^()]*\))`, `IF(COUNT(*), $1, 0)`)
+	}},
+	{"panda undoes a statement of a function or trigger whose error a handler catches; MySQL keeps its earlier rows", keepsEarlierRows},
+	{"panda refuses an alias in HAVING under ONLY_FULL_GROUP_BY, like 5.5.9, which reaches the query in a simpler script", func(f *finding) bool {
+		if f.got.code != 1463 || f.witness == nil || !f.earlier(`^CREATE TRIGGER .* HAVING `) {
+			return false
+		}
+		relaxed := f.replaced(`ONLY_FULL_GROUP_BY`, `NO_ENGINE_SUBSTITUTION`)
+		return compare(f.last(), f.lastOutcome(f.suspect, relaxed, false), f.testimony) == "" && f.sharesError(f.suspect, f.got, f.reference)
+	}},
+	{"MySQL refuses to compare a latin1 column with LOWER or UPPER of HEX; panda sees that the text is ASCII", func(f *finding) bool {
+		return f.refusedWith(1267, `latin1.*COERCIBLE`) && f.originalAgreesAfter(`((LOWER|UPPER)\(HEX\([^()]*\)\))`, `CONVERT($1 USING latin1)`)
+	}},
+	{"both servers refuse a mix of collations in CASE, and count its operands differently", func(f *finding) bool {
+		return slices.Contains(mixOfCollations, f.got.code) && slices.Contains(mixOfCollations, f.want.code) && f.refusedWith(f.want.code, `'case'`) &&
+			strings.Contains(f.got.text[0], `'case'`) && sameState(f.got, f.want)
+	}},
+	{"MySQL lets a trigger or an automatic TIMESTAMP take a row out of a view with CHECK OPTION", func(f *finding) bool {
+		if f.got.code != 1369 || f.want.code != 0 || !f.says(`^UPDATE `) || !f.earlier(`BEFORE UPDATE .* SET NEW\.|ON UPDATE CURRENT_TIMESTAMP`) {
+			return false
+		}
+		rows := func(script []*statement) int {
+			return f.queryAfter(f.reference, script, "SELECT 1 FROM ", quotedName.FindStringSubmatch(f.got.text[0])[1]).rows
+		}
+		return rows(f.script) < rows(f.script[:len(f.script)-1])
+	}},
+	{"in an upsert, 5.5.9 reads the NULL of an outer-joined view as 0, and 5.7 lets a trigger replace it", func(f *finding) bool {
+		const assigned = `(ON DUPLICATE KEY UPDATE t\d\.\w+ = )a\d+\.\w+$`
+		return f.got.code == 1048 && f.says(`LEFT JOIN v\d+ .*`+assigned) &&
+			f.originalAgreesAfter(`^CREATE TRIGGER .*BEFORE UPDATE .*`, `DO 0`) && f.originalAgreesAfter(assigned, `${1}NULL`)
+	}},
+	{"panda's TIMESTAMP(date, time) is a string, as in 5.5.9, so a UNION does not add a time to the dates below it", func(f *finding) bool {
+		return f.witness != nil && f.got.code == 0 && f.says(`TIMESTAMP\(.* UNION `) &&
+			differsOnlyIn(f.got.reply, f.testimony.reply, func(got, want string) bool { return want == got+" 00:00:00" })
+	}},
+}
+
+// keepsEarlierRows reports whether both servers fail alike without the handlers, and agree once an INSERT of two rows
+// is split into two statements in panda.
+func keepsEarlierRows(f *finding) bool {
+	insertsTwo := `(INSERT INTO \w+ \([^()]*\) VALUES )(` + parenthesized(4) + `), (` + parenthesized(4) + `); `
+	if f.difference != differentState || !f.earlier(`^CREATE (FUNCTION|TRIGGER) .*CONTINUE HANDLER .*`+insertsTwo) {
+		return false
+	}
+	bare := f.withoutHandlers()
+	return bare.got.code > 0 && bare.difference == "" && compare(f.last(), f.lastOutcome(f.suspect, f.replaced(insertsTwo, `$1$2; $1$3; `), false), f.want) == ""
 }
 
 // replaced returns the script with each match of a pattern replaced.
