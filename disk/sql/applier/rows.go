@@ -224,20 +224,30 @@ func (r *RowApplier) applyPending() (described, cause error) {
 	session := r.host.EvalSession() // the recorder passes its mode on
 	defer func(own eval.Mode) { session.Mode = own }(session.Mode)
 	session.Mode = r.mode.applyTo(session.Mode)
+	if described, cause = r.openTables(); cause != nil {
+		return described, cause
+	}
 	for i := range r.pending {
-		e := &r.pending[i]
-		switch err := w.open(e.table); {
-		case err == nil:
-		case err == ErrSkipTable || r.skips(err):
-			continue
+		if e := &r.pending[i]; w.switchTo(e.table) {
+			if err := w.queueOrApply(r.pending[i:]); err != nil {
+				return r.describe(e, err), err
+			}
+		}
+	}
+	return nil, nil
+}
+
+// openTables opens the tables of the pending events, except those that are skipped. That precedes the first change,
+// because a restarted slave repeats the statement, and a MyISAM table would get its rows twice.
+func (r *RowApplier) openTables() (described, cause error) {
+	for i := range r.pending {
+		switch err := r.writer.open(r.pending[i].table); {
+		case err == nil || err == ErrSkipTable || r.skips(err):
 		case r.host.MySQLError(err).Code == errno.SlaveConversionFailed:
 			return err, err
 		default:
 			cause := r.host.MySQLError(err)
 			return failure(cause, "Error '%s' on opening tables", cause.Text), err
-		}
-		if err := w.queueOrApply(r.pending[i:]); err != nil {
-			return r.describe(e, err), err
 		}
 	}
 	return nil, nil

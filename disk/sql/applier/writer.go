@@ -52,12 +52,20 @@ func (w *rowWriter) begin(r *RowApplier) {
 	w.idempotent = r.options.Variables.Number("slave_exec_mode") != 0
 }
 
-// open makes a mapped table the current one.
-func (w *rowWriter) open(m *mappedTable) error {
+// switchTo makes a mapped table the current one, and reports whether it is open.
+func (w *rowWriter) switchTo(m *mappedTable) bool {
 	for i := range w.targets {
 		if w.target = &w.targets[i]; w.mapped == m {
-			return nil
+			return true
 		}
+	}
+	return false
+}
+
+// open makes a mapped table the current one, and opens it if necessary.
+func (w *rowWriter) open(m *mappedTable) error {
+	if w.switchTo(m) {
+		return nil
 	}
 	source, err := w.host.OpenForRows(m.Schema, m.Name)
 	if err != nil {

@@ -101,3 +101,25 @@ func TestRepeatedBatchesAreNotSynced(t *testing.T) {
 		t.Errorf("the redo log was synced %d times", got)
 	}
 }
+
+// An operator creates the missing table and restarts the slave, which then repeats the whole statement.
+func TestMissingTableStopsAStatementBeforeItsFirstRow(t *testing.T) {
+	const audit = "CREATE TABLE d.audit (a INT) ENGINE=MyISAM;"
+	log := &masterLog{end: 4, logSettings: logSettings(personality.MySQL55, "1", "")}
+	master := newNode(t, diotest.New(), log)
+	if result := sqltest.Run(master.session, `SET binlog_format = ROW; CREATE DATABASE d; USE d; CREATE TABLE orders (a INT) ENGINE=MyISAM;
+		SET sql_log_bin = 0; `+audit+` CREATE TRIGGER audits AFTER INSERT ON orders FOR EACH ROW INSERT audit VALUES (NEW.a);
+		SET sql_log_bin = 1; INSERT orders VALUES (1), (2)`); strings.Contains(result, "ERROR") {
+		t.Fatal(result)
+	}
+	master.eachLogged(func(_ binlog.Header, event []byte) { log.add(slices.Clone(event)) })
+	log.logSettings = logSettings(personality.MySQL55, "2", "")
+	n := withBacklog(t, diotest.New(), generatedLog{masterLog: log})
+	if failure := n.finish(); !strings.Contains(failure, "'d.audit' doesn't exist") {
+		t.Fatalf("the slave ends with %q", failure)
+	}
+	n.run(audit)
+	expectSame(t, "the error", n.finish(), "")
+	const state = "SELECT GROUP_CONCAT(a) FROM (SELECT a FROM d.orders UNION ALL SELECT a FROM d.audit) x"
+	expectSame(t, "the rows", n.run(state), master.run(state))
+}
