@@ -239,7 +239,7 @@ func (u *Update) writeRow(t *updateTarget, row *disk.Row, changed [][]byte) erro
 	}
 	if done, err := w.beforeUpdate(row.Values, changed, t.sets); err != nil {
 		return err
-	} else if done || w.HasTriggers && w.rowsEqual(row.Values, changed) { // the automatic timestamp can undo a trigger's change
+	} else if done || w.HasTriggers && w.transactional && w.rowsEqual(row.Values, changed) { // InnoDB notices if the automatic timestamp undoes a trigger's change
 		// Unlike ON DUPLICATE KEY UPDATE, UPDATE fires the triggers for an unchanged row.
 		if err := u.keepUnchanged(t, row); err != nil {
 			return err

@@ -298,7 +298,8 @@ func (s *scope) inheritViewOrder(limited bool) {
 	}
 }
 
-// BaseColumn returns the base table column for a column of a view. ok is false if the column is computed.
+// BaseColumn returns the base table column for a column of a view. ok is false if the column is computed, or belongs
+// to a materialized view or derived table.
 func (t *Table) BaseColumn(column int) (table *Table, at int, ok bool) {
 	if t.mergedView == nil {
 		return t, column, t.Derived == nil
