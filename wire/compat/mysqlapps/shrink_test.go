@@ -44,14 +44,13 @@ func (s *shrinker) fails(script []*statement, cost int) bool {
 	return s.arbiter == nil || compare(last, want, testimony) == "" || compare(last, got, s.lastOutcome(s.arbiter, script, false)) != ""
 }
 
-// keepsState reports whether each query of the state that agrees in the finding still agrees. Otherwise the shrinker could
-// trade the finding for an unrelated one, for example by removing UNLOCK TABLES.
+// keepsState reports whether each query of the state that differs also differs in the finding, with the same result codes.
+// Otherwise the shrinker could trade the finding for an unrelated one, for example by removing UNLOCK TABLES.
 func (s *shrinker) keepsState(got, want *outcome) bool {
-	agrees := func(a, b *outcome, i int) bool {
-		return i >= len(a.state) || i >= len(b.state) || a.state[i].code == b.state[i].code && a.state[i].digest == b.state[i].digest
-	}
-	for i := range s.got.state {
-		if s.difference == differentState && agrees(s.got, s.want, i) && !agrees(got, want, i) {
+	differ := func(a, b reply) bool { return a.code != b.code || a.digest != b.digest }
+	for i := range min(len(got.state), len(s.got.state)) {
+		a, b, firstA, firstB := got.state[i], want.state[i], s.got.state[i], s.want.state[i]
+		if s.difference == differentState && differ(a, b) && (!differ(firstA, firstB) || a.code != firstA.code || b.code != firstB.code) {
 			return false
 		}
 	}

@@ -198,7 +198,7 @@ var shrunkRules = []rule{
 	}},
 	{"panda undoes a statement of a function or trigger whose error a handler catches; MySQL keeps its earlier rows", keepsEarlierRows},
 	{"panda refuses an alias in HAVING under ONLY_FULL_GROUP_BY, like 5.5.9, which reaches the query in a simpler script", func(f *finding) bool {
-		if f.got.code != 1463 || f.witness == nil || !f.earlier(`^CREATE TRIGGER .* HAVING `) {
+		if f.got.code != 1463 || f.witness == nil || compare(f.last(), f.want, f.testimony) == "" || !f.earlier(`^CREATE TRIGGER .* HAVING `) {
 			return false
 		}
 		relaxed := f.replaced(`ONLY_FULL_GROUP_BY`, `NO_ENGINE_SUBSTITUTION`)
@@ -211,24 +211,33 @@ var shrunkRules = []rule{
 		return slices.Contains(mixOfCollations, f.got.code) && slices.Contains(mixOfCollations, f.want.code) && f.refusedWith(f.want.code, `'case'`) &&
 			strings.Contains(f.got.text[0], `'case'`) && sameState(f.got, f.want)
 	}},
-	{"MySQL lets a trigger or an automatic TIMESTAMP take a row out of a view with CHECK OPTION", func(f *finding) bool {
-		if f.got.code != 1369 || f.want.code != 0 || !f.says(`^UPDATE `) || !f.earlier(`BEFORE UPDATE .* SET NEW\.|ON UPDATE CURRENT_TIMESTAMP`) {
-			return false
-		}
-		rows := func(script []*statement) int {
-			return f.queryAfter(f.reference, script, "SELECT 1 FROM ", quotedName.FindStringSubmatch(f.got.text[0])[1]).rows
-		}
-		return rows(f.script) < rows(f.script[:len(f.script)-1])
-	}},
+	{"MySQL lets a trigger or an automatic TIMESTAMP take a row out of a view with CHECK OPTION", stampsRowOutOfView},
 	{"in an upsert, 5.5.9 reads the NULL of an outer-joined view as 0, and 5.7 lets a trigger replace it", func(f *finding) bool {
 		const assigned = `(ON DUPLICATE KEY UPDATE t\d\.\w+ = )a\d+\.\w+$`
 		return f.got.code == 1048 && f.says(`LEFT JOIN v\d+ .*`+assigned) &&
 			f.originalAgreesAfter(`^CREATE TRIGGER .*BEFORE UPDATE .*`, `DO 0`) && f.originalAgreesAfter(assigned, `${1}NULL`)
 	}},
 	{"panda's TIMESTAMP(date, time) is a string, as in 5.5.9, so a UNION does not add a time to the dates below it", func(f *finding) bool {
-		return f.witness != nil && f.got.code == 0 && f.says(`TIMESTAMP\(.* UNION `) &&
-			differsOnlyIn(f.got.reply, f.testimony.reply, func(got, want string) bool { return want == got+" 00:00:00" })
+		call := `\bTIMESTAMP` + parenthesized(4)
+		return f.witness != nil && f.says(call+`.* UNION `) &&
+			compare(f.last(), f.lastOutcome(f.suspect, f.replaced(call, `CAST($0 AS DATETIME)`), false), f.testimony) == ""
 	}},
+}
+
+// stampsRowOutOfView reports whether an UPDATE that panda refuses removes a row from the original's view, and does so only
+// because of a BEFORE trigger or ON UPDATE CURRENT_TIMESTAMP.
+func stampsRowOutOfView(f *finding) bool {
+	if f.got.code != 1369 || f.want.code != 0 || !f.says(`^UPDATE `) {
+		return false
+	}
+	view := quotedName.FindStringSubmatch(f.got.text[0])[1]
+	lostRows := func(script []*statement) (rows int, ok bool) {
+		before, after := f.queryAfter(f.reference, script[:len(script)-1], "SELECT 1 FROM ", view), f.queryAfter(f.reference, script, "SELECT 1 FROM ", view)
+		return before.rows - after.rows, before.code == 0 && after.code == 0
+	}
+	with, ok := lostRows(f.script)
+	without, plainOK := lostRows(f.replaced(` ON UPDATE CURRENT_TIMESTAMP|^(CREATE TRIGGER \w+ BEFORE UPDATE .*? BEGIN ).*(END)$`, `$1$2`))
+	return ok && plainOK && with > 0 && without == 0
 }
 
 // keepsEarlierRows reports whether both servers fail alike without the handlers, and agree once an INSERT of two rows
