@@ -63,3 +63,4 @@ type newTableHost struct {
 
 func (h newTableHost) RunRows(_ binlog.Header, _ uint16, do func() error) error { return do() }
 func (h newTableHost) OpenForRows(_, _ string) (*planner.Source, error)         { return h.table, nil }
+func (h newTableHost) BeforeRows(*planner.Source) error                         { return nil }

@@ -50,10 +50,15 @@ func (s rowHost) OpenForRows(schema, name string) (*planner.Source, error) {
 	if err := s.session.locks.lockNonTransactional(source); err != nil {
 		return nil, err
 	}
-	if s.session.limitHeap(source); s.session.binlog != nil {
+	s.session.limitHeap(source)
+	return source, nil
+}
+
+func (s rowHost) BeforeRows(source *planner.Source) error {
+	if s.session.binlog != nil {
 		s.session.binlog.BeginIrreversible(source)
 	}
-	return source, s.session.beforeReplicatedWrite(source)
+	return s.session.beforeReplicatedWrite(source)
 }
 
 func (s rowHost) RowChanged(source *planner.Source, before, after [][]byte) error {

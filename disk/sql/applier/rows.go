@@ -135,7 +135,7 @@ func (r *RowApplier) addRows(e rowEvent) (ended bool, err error) {
 		return false, fmt.Errorf("%w: a %s event has no matching table map", binlog.ErrCorrupt, e.header.Type)
 	case !e.table.filtered:
 		if len(r.pending) > 0 && (r.pending[0].Flags^e.Flags)&^binlog.RowsStatementEnd != 0 {
-			if err := r.Flush(); err != nil {
+			if err := r.flush(true); err != nil {
 				return false, err
 			}
 		}
@@ -143,7 +143,7 @@ func (r *RowApplier) addRows(e rowEvent) (ended bool, err error) {
 		r.pending = append(r.pending, e)
 	}
 	if ended || len(r.images) >= pendingBytesMax {
-		err = r.Flush()
+		err = r.flush(!ended)
 	}
 	if ended {
 		r.reset()
@@ -201,14 +201,17 @@ func (r *RowApplier) dropPending() {
 }
 
 // Flush applies the collected events as one statement.
-func (r *RowApplier) Flush() error {
+func (r *RowApplier) Flush() error { return r.flush(false) }
+
+// The method `flush` is like Flush. The parameter `continues` says that the master's statement has further events.
+func (r *RowApplier) flush(continues bool) error {
 	if err := r.forward(); err != nil || len(r.pending) == 0 {
 		return err
 	}
 	defer r.dropPending()
 	var described error // kept here, because the session returns only the underlying cause
 	err := r.host.RunRows(r.pending[0].header, r.pending[0].Flags, func() (cause error) {
-		described, cause = r.applyPending()
+		described, cause = r.applyPending(continues)
 		return cause
 	})
 	if described != nil {
@@ -218,39 +221,69 @@ func (r *RowApplier) Flush() error {
 }
 
 // applyPending returns the description of a failure, and the engine's error, which decides how much is rolled back.
-func (r *RowApplier) applyPending() (described, cause error) {
+func (r *RowApplier) applyPending(continues bool) (described, cause error) {
 	w := &r.writer
 	w.begin(r)
 	session := r.host.EvalSession() // the recorder passes its mode on
 	defer func(own eval.Mode) { session.Mode = own }(session.Mode)
 	session.Mode = r.mode.applyTo(session.Mode)
-	if described, cause = r.openTables(); cause != nil {
+	if described, cause = r.openTables(continues); cause != nil {
 		return described, cause
 	}
 	for i := range r.pending {
-		if e := &r.pending[i]; w.switchTo(e.table) {
-			if err := w.queueOrApply(r.pending[i:]); err != nil {
-				return r.describe(e, err), err
+		e := &r.pending[i]
+		if !w.switchTo(e.table) {
+			continue
+		}
+		if err := w.announce(); r.skipsTable(err) {
+			continue
+		} else if err != nil {
+			return r.describeOpening(err), err
+		}
+		if err := w.queueOrApply(r.pending[i:]); err != nil {
+			return r.describe(e, err), err
+		}
+	}
+	return nil, nil
+}
+
+// openTables opens and checks the statement's tables, except those that are skipped. That precedes the first change,
+// because a restarted slave repeats the statement, and a MyISAM table would get its rows twice.
+func (r *RowApplier) openTables(continues bool) (described, cause error) {
+	w, irreversible := &r.writer, false
+	for i := range r.pending {
+		e := &r.pending[i]
+		switch err := w.open(e.table); {
+		case r.skipsTable(err):
+			continue
+		case err != nil:
+			return r.describeOpening(err), err
+		}
+		if err := w.checkRepeatable(e); err != nil {
+			return r.describe(e, err), err
+		}
+		irreversible = irreversible || !w.table.Transactional()
+	}
+	for i := 0; continues && irreversible && i < len(r.maps); i++ { // later events can change any mapped table
+		if m := r.maps[i]; !m.filtered && !m.elsewhere {
+			if err := w.open(m); err != nil && !r.skipsTable(err) {
+				return r.describeOpening(err), err
 			}
 		}
 	}
 	return nil, nil
 }
 
-// openTables opens the tables of the pending events, except those that are skipped. That precedes the first change,
-// because a restarted slave repeats the statement, and a MyISAM table would get its rows twice.
-func (r *RowApplier) openTables() (described, cause error) {
-	for i := range r.pending {
-		switch err := r.writer.open(r.pending[i].table); {
-		case err == nil || err == ErrSkipTable || r.skips(err):
-		case r.host.MySQLError(err).Code == errno.SlaveConversionFailed:
-			return err, err
-		default:
-			cause := r.host.MySQLError(err)
-			return failure(cause, "Error '%s' on opening tables", cause.Text), err
-		}
+func (r *RowApplier) skipsTable(err error) bool {
+	return err != nil && (err == ErrSkipTable || r.skips(err))
+}
+
+func (r *RowApplier) describeOpening(err error) error {
+	cause := r.host.MySQLError(err)
+	if cause.Code == errno.SlaveConversionFailed {
+		return err
 	}
-	return nil, nil
+	return failure(cause, "Error '%s' on opening tables", cause.Text)
 }
 
 func (r *RowApplier) skips(err error) bool {

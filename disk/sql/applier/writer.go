@@ -42,6 +42,7 @@ type target struct {
 	checked  bool // RowOptions.Checks
 	search
 
+	announced      bool // see announce
 	hasExpressions bool
 	evaluator      *computed.Evaluator // see computeMissing
 }
@@ -89,15 +90,30 @@ func (w *rowWriter) open(m *mappedTable) error {
 	return nil
 }
 
-// applyEvent applies the first of the given events. The other events are the rest of the same statement.
-func (w *rowWriter) applyEvent(events []rowEvent) error {
-	e := &events[0]
+// announce tells the host of the statement's first change of the current table. Until then, a statement that meets a
+// lock conflict in InnoDB can be repeated, even if it goes on to a MyISAM table.
+func (w *rowWriter) announce() (err error) {
+	if !w.announced {
+		err = w.host.BeforeRows(w.source)
+		w.announced = err == nil
+	}
+	return err
+}
+
+// checkRepeatable refuses an event for the current table that may have been applied before, and could then apply twice.
+func (w *rowWriter) checkRepeatable(e *rowEvent) error {
 	if w.repeats && w.table.KeyIndex() < 0 {
 		return w.applier.refuseInDoubt("a change of the table " + w.table.String() + ", which has no primary key")
 	}
 	if w.repeats && e.Partial {
 		return w.applier.refuseInDoubt("a partial JSON update of the table " + w.table.String())
 	}
+	return nil
+}
+
+// applyEvent applies the first of the given events. The other events are the rest of the same statement.
+func (w *rowWriter) applyEvent(events []rowEvent) error {
+	e := &events[0]
 	for images := e.Images; ; {
 		rest, err := w.readChange(e, images)
 		if err != nil {

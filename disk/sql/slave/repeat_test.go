@@ -102,24 +102,79 @@ func TestRepeatedBatchesAreNotSynced(t *testing.T) {
 	}
 }
 
-// An operator creates the missing table and restarts the slave, which then repeats the whole statement.
-func TestMissingTableStopsAStatementBeforeItsFirstRow(t *testing.T) {
-	const audit = "CREATE TABLE d.audit (a INT) ENGINE=MyISAM;"
+// triggeredLog returns a row-based log whose last statement changes d.orders, and d.audit through a trigger.
+// The log creates neither table.
+func triggeredLog(t *testing.T, insert string) (*masterLog, *node) {
 	log := &masterLog{end: 4, logSettings: logSettings(personality.MySQL55, "1", "")}
 	master := newNode(t, diotest.New(), log)
-	if result := sqltest.Run(master.session, `SET binlog_format = ROW; CREATE DATABASE d; USE d; CREATE TABLE orders (a INT) ENGINE=MyISAM;
-		SET sql_log_bin = 0; `+audit+` CREATE TRIGGER audits AFTER INSERT ON orders FOR EACH ROW INSERT audit VALUES (NEW.a);
-		SET sql_log_bin = 1; INSERT orders VALUES (1), (2)`); strings.Contains(result, "ERROR") {
+	if result := sqltest.Run(master.session, `SET binlog_format = ROW, sql_log_bin = 0; CREATE DATABASE d; USE d;
+		CREATE TABLE orders (a INT PRIMARY KEY, b MEDIUMTEXT) ENGINE=MyISAM; CREATE TABLE audit (a INT) ENGINE=MyISAM;
+		CREATE TRIGGER audits AFTER INSERT ON orders FOR EACH ROW INSERT audit SELECT NEW.a FROM DUAL WHERE NEW.b IS NULL;
+		SET sql_log_bin = 1;`+insert); strings.Contains(result, "ERROR") {
 		t.Fatal(result)
 	}
 	master.eachLogged(func(_ binlog.Header, event []byte) { log.add(slices.Clone(event)) })
 	log.logSettings = logSettings(personality.MySQL55, "2", "")
-	n := withBacklog(t, diotest.New(), generatedLog{masterLog: log})
-	if failure := n.finish(); !strings.Contains(failure, "'d.audit' doesn't exist") {
+	return log, master
+}
+
+const (
+	createOrders   = "CREATE DATABASE d; CREATE TABLE d.orders (a INT PRIMARY KEY, b MEDIUMTEXT) ENGINE="
+	createAudit    = "CREATE TABLE d.audit (a INT) ENGINE=MyISAM"
+	triggeredState = "SELECT GROUP_CONCAT(a) FROM (SELECT a FROM d.orders UNION ALL SELECT a FROM d.audit) x"
+)
+
+// An operator creates the missing table and restarts the slave, which then repeats the whole statement.
+func TestMissingTableStopsAStatementBeforeItsFirstRow(t *testing.T) {
+	var large string // more than one batch of rows, none of which fires the trigger's INSERT
+	for i := range 17 {
+		large += fmt.Sprintf("(%d, REPEAT('x', 1 << 20)), ", i+2)
+	}
+	for name, rows := range map[string]string{"one batch": "", "several batches": large} {
+		t.Run(name, func(t *testing.T) {
+			log, master := triggeredLog(t, "INSERT orders VALUES "+rows+"(1, NULL)")
+			n := newNode(t, diotest.New(), log)
+			n.run(createOrders + "MyISAM; CHANGE MASTER TO MASTER_HOST='master'")
+			if failure := n.finish(); !strings.Contains(failure, "'d.audit' doesn't exist") {
+				t.Fatalf("the slave ends with %q", failure)
+			}
+			n.run(createAudit)
+			expectSame(t, "the error", n.finish(), "")
+			expectSame(t, "the rows", n.run(triggeredState), master.run(triggeredState))
+		})
+	}
+}
+
+func TestLockConflictBeforeAMyISAMTableIsRetried(t *testing.T) {
+	log, master := triggeredLog(t, "INSERT orders VALUES (1, NULL)")
+	n := newNode(t, diotest.New(), log)
+	n.run(createOrders + "InnoDB;" + createAudit + "; CHANGE MASTER TO MASTER_HOST='master'")
+	n.run("SET GLOBAL innodb_lock_wait_timeout = 1; BEGIN; SELECT * FROM d.orders FOR UPDATE; START SLAVE")
+	testenv.Await(t, "a retry or an error", func() bool { return n.slave.Counters().Retries > 0 || !n.slave.Running().SQL })
+	expectSame(t, "the error", n.status("Last_SQL_Error").(string), "")
+	n.run("COMMIT")
+	expectSame(t, "the error", n.finish(), "")
+	expectSame(t, "the rows", n.run(triggeredState), master.run(triggeredState))
+}
+
+// The operator repeats the statement, as the error advises.
+func TestStatementInDoubtIsRefusedBeforeItsFirstRow(t *testing.T) {
+	log, master := triggeredLog(t, "INSERT orders VALUES (1, NULL)")
+	files := diotest.New()
+	n := newNode(t, files, log)
+	n.run(createOrders + "MyISAM;" + createAudit + "; CHANGE MASTER TO MASTER_HOST='master'")
+	var crashed atomic.Pointer[diotest.FS]
+	files.Before(func(e diotest.Event) error {
+		if e.Call == "write" && strings.HasSuffix(e.Name, "orders.MYD") && e.Size > 0 && crashed.Load() == nil {
+			crashed.Store(files.Crash(diotest.Tears(1)[2])) // as after kill -9
+		}
+		return nil
+	})
+	n.finish()
+	n = newNode(t, crashed.Load(), log)
+	if failure := n.finish(); !strings.Contains(failure, "d.audit, which has no primary key") {
 		t.Fatalf("the slave ends with %q", failure)
 	}
-	n.run(audit)
 	expectSame(t, "the error", n.finish(), "")
-	const state = "SELECT GROUP_CONCAT(a) FROM (SELECT a FROM d.orders UNION ALL SELECT a FROM d.audit) x"
-	expectSame(t, "the rows", n.run(state), master.run(state))
+	expectSame(t, "the rows", n.run(triggeredState), master.run(triggeredState))
 }
