@@ -12,9 +12,13 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-const keyBytesMax = 3072 // of one value in an index
+const (
+	keyBytesMax = 3072 // of one value in an index
+	boundBytes  = 320  // the memory of a range's bound, without its text
+)
 
 // appendLike appends the range of strings that contains all matches of a LIKE pattern with a literal prefix.
+// Both bounds are as wide as the column, so they can take far more memory than the statement.
 func (x *keyExtractor) appendLike(found []keyrange.Condition, e *expressions.Like) []keyrange.Condition {
 	c, p := x.column(e.X), x.table.planner
 	if c == nil || e.Not || !c.Definition.Type.IsString() || !p.isKnown(e.Pattern) {
@@ -40,6 +44,9 @@ func (x *keyExtractor) appendLike(found []keyrange.Condition, e *expressions.Lik
 	}
 	if collation.IsNoPad(id) { // a bound that the column has to cut gives no range
 		width = len(prefix) + (width/info.CharMax-utf8.RuneCount(prefix))*len(collation.Last(id))
+	}
+	if x.lacksMemory = x.lacksMemory || !x.memory.Add(2*(boundBytes+width)); x.lacksMemory {
+		return found
 	}
 	filled := func(with []byte) eval.Expression {
 		text := bytes.Clone(prefix)

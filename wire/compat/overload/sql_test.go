@@ -99,6 +99,8 @@ var shapes = []shape{
 	{"OR on two keys", "SELECT COUNT(*) FROM large WHERE «a = # OR b = # OR »a = -1", 1000},
 	{"OR of pairs", "SELECT a FROM t WHERE «(a = # AND s = 'x#') OR »a = 1", 20000},
 	{"OR of LIKEs", "SELECT a FROM t WHERE «s LIKE 'x#%' OR »a = 1", 20000},
+	{"OR of LIKEs on a wide column", "SELECT s FROM wide WHERE «s LIKE 'x#%' OR »s = 'y'", 20000},
+	{"AND of LIKEs on a wide column", "SELECT s FROM wide WHERE «s LIKE 'x#%' AND »1", 20000},
 	{"and", "SELECT a FROM t WHERE «a <> 1# AND »1", 20000},
 	{"AND of equalities", "SELECT a FROM t WHERE «a = # AND b = a AND »1", 0},
 	{"AND of ranges", "SELECT a FROM t WHERE «a > -# AND »1", 20000},
@@ -222,7 +224,8 @@ var shapes = []shape{
 
 // The variable `costly` lists the shapes that take half a second or more at the gate's sizes. The gate skips them.
 var costly = []string{"nested QUOTE", "convert", "collections", "xml depth", "xml pairs", "regexp optional", "LIKE with letters",
-	"large arguments", "large variables", "large columns", "declarations", "nested HEX", "xpath predicates", "xpath union", "drops"}
+	"large arguments", "large variables", "large columns", "declarations", "nested HEX", "xpath predicates", "xpath union", "drops",
+	"OR of LIKEs on a wide column", "AND of LIKEs on a wide column"}
 
 // sizesMax limits the shapes whose work is large by their nature. Each QUOTE doubles its argument until the result is
 // too large and becomes NULL, so every 26 levels compute 256 MB again.
@@ -232,6 +235,7 @@ const (
 	sqlSchema = `CREATE DATABASE d; USE d; SET GLOBAL innodb_flush_log_at_trx_commit = 2;
 		CREATE TABLE t (a INT PRIMARY KEY, b INT, s VARCHAR(20), KEY (b), KEY (s)); INSERT INTO t VALUES (1, 1, 'x'), (2, NULL, 'y'), (3, 3, NULL);
 		CREATE TABLE one (a INT PRIMARY KEY, b INT); INSERT INTO one VALUES (1, NULL);
+		CREATE TABLE wide (s TEXT, KEY (s(100))); INSERT INTO wide VALUES ('x1'), ('y'), ('z');
 		CREATE TABLE words (s TEXT, FULLTEXT (s)) ENGINE=MyISAM; INSERT INTO words VALUES ('word one'), ('other'), ('third');
 		CREATE TABLE large (a INT PRIMARY KEY, b INT, KEY (b)); INSERT INTO large VALUES `
 	sqlCleanup = "DROP TABLE IF EXISTS d.x; DROP VIEW IF EXISTS d.v; DROP PROCEDURE IF EXISTS d.p; DROP EVENT IF EXISTS d.e"
