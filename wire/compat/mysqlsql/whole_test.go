@@ -36,12 +36,16 @@ type side struct {
 
 // query runs an auxiliary statement. 5.5.9 sometimes crashes just after it has answered the previous statement.
 func (s *side) query(format string, args ...any) [][][]byte {
+	s.Within(cmp.Or(s.limit, answerMax)) // the last deadline may have passed while the other servers worked
 	rows, err := s.Rows(fmt.Sprintf(format, args...))
 	s.lost = cmp.Or(s.lost, err)
 	return rows
 }
 
-func (s *side) restart(t testing.TB, err error) outcome {
+func (s *side) restart(t testing.TB, statement string, err error) outcome {
+	if s.limit == pandaAnswerMax {
+		t.Errorf("panda crashed or hung: %v\n%s\n%.8000s", err, statement, s.Log())
+	}
 	s.falls, s.lost = s.falls+1, nil
 	s.Kill()
 	s.begin(t)
@@ -91,7 +95,7 @@ func (s *side) ask(t testing.TB, text, changes string) (o outcome) {
 	case errors.As(err, &refused):
 		o.failed, o.message = fmt.Sprintf("error %d", refused.Code), refused.Text
 	case err != nil:
-		return s.restart(t, err)
+		return s.restart(t, text, err)
 	default:
 		for _, c := range a.Columns {
 			o.columns = append(o.columns, c.Name)
@@ -112,7 +116,7 @@ func (s *side) ask(t testing.TB, text, changes string) (o outcome) {
 		o.changed, o.created = s.restore(changes)
 	}
 	if s.lost != nil {
-		return s.restart(t, s.lost)
+		return s.restart(t, text, s.lost)
 	}
 	return o
 }
@@ -392,9 +396,6 @@ func TestStatements(t *testing.T) {
 		wrong.add(i, kind, s.String(), want, have)
 	}
 	t.Logf("%d of %d give a wrong result; all differences: %v; the original crashed %d times", len(wrong), count, kinds, original.falls)
-	if ours.falls > 0 {
-		t.Errorf("panda crashed %d times", ours.falls)
-	}
 	wrong.check(t, "statements", count, 15)
 }
 
