@@ -420,7 +420,7 @@ func (a *Applier) Refused() bool { return a.refused }
 
 // refuseInDoubt returns the error for work that cannot be repeated safely.
 func (a *Applier) refuseInDoubt(what string) error {
-	a.refused = true
+	a.refused = !a.HasUsedWorkers() // otherwise the caller repeats the batch, and the operator does not see this error
 	e := errno.New(errno.SlaveFatalError, "")
 	e.Text += "a crash or a lost connection has interrupted " + what + ", which cannot be rolled back and may be complete, partial or missing. " +
 		"Check the tables, then repeat it with START SLAVE, or first skip it with SET GLOBAL sql_slave_skip_counter = 1"

@@ -25,7 +25,7 @@ type RowHost interface {
 	RunRows(h binlog.Header, flags uint16, do func() error) error
 	// OpenForRows locks and opens a permanent base table for writing.
 	OpenForRows(schema, name string) (*planner.Source, error)
-	// BeforeRows is called before a statement's first change of a table.
+	// BeforeRows must be called before a statement's first change of a table.
 	BeforeRows(table *planner.Source) error
 	// RowChanged counts and logs a change. The row `before` is nil for an insert, and the row `after` is nil for a delete.
 	RowChanged(table *planner.Source, before, after [][]byte) error

@@ -148,6 +148,7 @@ func (n newerAlter) fillTimestamps() error {
 		}
 	}
 	return n.withTable(name, n.host.OpenForRows, func(source *planner.Source) (err error) {
+		err = n.host.BeforeRows(source)
 		for _, s := range n.Specs {
 			i := source.Table.Column(s.Column.Name)
 			if s.Kind != ast.AddColumn || i < 0 || err != nil {
