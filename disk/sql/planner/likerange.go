@@ -45,7 +45,7 @@ func (x *keyExtractor) appendLike(found []keyrange.Condition, e *expressions.Lik
 	if collation.IsNoPad(id) { // a bound that the column has to cut gives no range
 		width = len(prefix) + (width/info.CharMax-utf8.RuneCount(prefix))*len(collation.Last(id))
 	}
-	if x.lacksMemory = x.lacksMemory || !x.memory.Add(2*(boundBytes+width)); x.lacksMemory {
+	if p.omitsLikeRanges = p.omitsLikeRanges || !p.likeRanges.Add(2*(boundBytes+width)); p.omitsLikeRanges {
 		return found
 	}
 	filled := func(with []byte) eval.Expression {

@@ -13,6 +13,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/expressions"
 	"github.com/pandabeardb/panda/disk/sql/planner/keyrange"
 	"github.com/pandabeardb/panda/disk/sql/values"
+	"github.com/pandabeardb/panda/internal/memlimit"
 )
 
 // A Planner plans one statement.
@@ -50,6 +51,8 @@ type Planner struct {
 
 	tables, groups, subqueries int
 	ranges                     keyrange.Builder // for estimates
+	likeRanges                 memlimit.Meter
+	omitsLikeRanges            bool // because memory is short
 	estimation                 *eval.Context
 	depth                      int            // nesting depth of the queries being planned
 	site                       definitionSite // the query being planned

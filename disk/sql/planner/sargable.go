@@ -11,7 +11,6 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/expressions"
 	"github.com/pandabeardb/panda/disk/sql/planner/keyrange"
 	"github.com/pandabeardb/panda/disk/sql/values"
-	"github.com/pandabeardb/panda/internal/memlimit"
 )
 
 var keyOps = map[ast.Op][2]keyrange.Op{ // the operator to use if the column is on the left, and if it is on the right
@@ -33,9 +32,6 @@ type keyExtractor struct {
 	// was found.
 	usesSubqueries, sawSubquery bool
 	forPruning                  bool // the keys are those of the table's Partitioner, and not its indexes
-
-	memory      memlimit.Meter
-	lacksMemory bool // no further LIKE becomes a range
 }
 
 // appendConditions appends key conditions that all hold if e is true.

@@ -101,6 +101,7 @@ var shapes = []shape{
 	{"OR of LIKEs", "SELECT a FROM t WHERE «s LIKE 'x#%' OR »a = 1", 20000},
 	{"OR of LIKEs on a wide column", "SELECT s FROM wide WHERE «s LIKE 'x#%' OR »s = 'y'", 20000},
 	{"AND of LIKEs on a wide column", "SELECT s FROM wide WHERE «s LIKE 'x#%' AND »1", 20000},
+	{"union of LIKEs on a wide column", "«SELECT s FROM wide WHERE " + strings.Repeat("s LIKE 'x%' OR ", 30) + "s = '#' UNION ALL »SELECT 'y'", 1000},
 	{"and", "SELECT a FROM t WHERE «a <> 1# AND »1", 20000},
 	{"AND of equalities", "SELECT a FROM t WHERE «a = # AND b = a AND »1", 0},
 	{"AND of ranges", "SELECT a FROM t WHERE «a > -# AND »1", 20000},
@@ -225,7 +226,7 @@ var shapes = []shape{
 // The variable `costly` lists the shapes that take half a second or more at the gate's sizes. The gate skips them.
 var costly = []string{"nested QUOTE", "convert", "collections", "xml depth", "xml pairs", "regexp optional", "LIKE with letters",
 	"large arguments", "large variables", "large columns", "declarations", "nested HEX", "xpath predicates", "xpath union", "drops",
-	"OR of LIKEs on a wide column", "AND of LIKEs on a wide column"}
+	"OR of LIKEs on a wide column", "AND of LIKEs on a wide column", "union of LIKEs on a wide column"}
 
 // sizesMax limits the shapes whose work is large by their nature. Each QUOTE doubles its argument until the result is
 // too large and becomes NULL, so every 26 levels compute 256 MB again.
