@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/pandabeardb/panda/cluster/link"
 	"github.com/pandabeardb/panda/cluster/route"
 	"github.com/pandabeardb/panda/internal/testenv"
 	"github.com/pandabeardb/panda/wire/redis/redistest"
@@ -38,6 +39,19 @@ func wantPush(t *testing.T, c *redistest.Client, want string) {
 	}
 }
 
+// requireTCPInfo skips a test that needs a pop to be settled, if the kernel does not count acknowledged bytes.
+func requireTCPInfo(t *testing.T, server net.Addr) {
+	raw, err := dial(t, server).(*net.TCPConn).SyscallConn()
+	if err != nil {
+		t.Fatal(err)
+	}
+	var written uint64 // the SYN counts as one byte
+	raw.Control(func(fd uintptr) { written, _ = link.BytesWritten(int(fd)) })
+	if written == 0 {
+		t.Skip("TCP_INFO is incomplete, as in QEMU's user mode")
+	}
+}
+
 func TestOneOwnerIsOneServer(t *testing.T) {
 	nodes := startOneOwner(t, "requirepass boss", func(c *redistest.Client) {
 		c.Pipeline([]string{"auth", "boss"}, []string{"select", "5"}, []string{"set", "dropped", "1"}, []string{"flushdb"}, []string{"set", "early", "5"})
@@ -61,10 +75,13 @@ func TestOneOwnerIsOneServer(t *testing.T) {
 	wantReply(t, c, ":2", "wait", "2", "0")
 	wantReply(t, c, ":2", "wait", "3", "300")
 
-	b.Send("brpop", "urgent", "mail", "0")
-	testenv.Await(t, "a blocked client", func() bool { return strings.Contains(string(a.Call("info", "clients")), "blocked_clients:1") })
-	wantReply(t, c, ":1", "lpush", "mail", "job")
-	wantPush(t, b, "job")
+	t.Run("blocking pop", func(t *testing.T) {
+		requireTCPInfo(t, redisAddr(nodes[1]))
+		b.Send("brpop", "urgent", "mail", "0")
+		testenv.Await(t, "a blocked client", func() bool { return strings.Contains(string(a.Call("info", "clients")), "blocked_clients:1") })
+		wantReply(t, c, ":1", "lpush", "mail", "job")
+		wantPush(t, b, "job")
+	})
 	wantReply(t, b, "subscribe", "subscribe", "news")
 	wantReply(t, c, ":1", "publish", "news", "hello")
 	wantPush(t, b, "hello")
