@@ -109,7 +109,8 @@ func (s *Slave) applyRelayLog(ctx context.Context, session Session) *errno.Error
 		if failed != nil && !errors.Is(failed, applier.ErrInterrupted) {
 			o.Log.Error("[mysql] Slave SQL: the position cannot be stored", "error", failed)
 		}
-		s.update(func() { s.applied.master.Mark, s.refused = t.applier.Position().Mark, t.applier.Refused() })
+		refused := t.applier.Refused() && !errors.Is(err, applier.ErrInterrupted) // STOP SLAVE hides the refusal from the operator
+		s.update(func() { s.applied.master.Mark, s.refused = t.applier.Position().Mark, refused })
 		if errors.Is(err, errUntil) || errors.Is(err, applier.ErrInterrupted) || parallel {
 			return nil
 		}
