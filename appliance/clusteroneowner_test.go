@@ -45,9 +45,12 @@ func requireTCPInfo(t *testing.T, server net.Addr) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var written uint64 // the SYN counts as one byte
-	raw.Control(func(fd uintptr) { written, _ = link.BytesWritten(int(fd)) })
-	if written == 0 {
+	incomplete := false
+	raw.Control(func(fd uintptr) {
+		written, ok := link.BytesWritten(int(fd))
+		incomplete = ok && written == 0 // the SYN counts as one byte
+	})
+	if incomplete {
 		t.Skip("TCP_INFO is incomplete, as in QEMU's user mode")
 	}
 }

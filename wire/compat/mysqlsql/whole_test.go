@@ -402,6 +402,7 @@ func TestStatements(t *testing.T) {
 // The method `spoilt` stops a server that has overwritten its shared empty string, which is a bug of 5.5.9. In such a
 // server, functions with an empty result return the overwritten content.
 func (s *side) spoilt() bool {
+	s.Within(answerMax)
 	rows, err := s.Rows("select left('a',0)")
 	if err == nil && len(rows) == 1 && len(rows[0][0]) == 0 {
 		return false
