@@ -2,6 +2,7 @@ package network
 
 import (
 	"context"
+	"errors"
 	"net"
 	"net/netip"
 	"os"
@@ -32,6 +33,9 @@ func TestConnect(t *testing.T) {
 		out, err := c.CombinedOutput()
 		if os.IsPermission(err) {
 			t.Skip("skipped: a network namespace needs root: ", err)
+		}
+		if errors.Is(err, syscall.EINVAL) {
+			t.Skip("clone cannot create a network namespace, as in QEMU's user mode")
 		}
 		if err != nil {
 			t.Fatalf("%v\n%s", err, out)

@@ -26,6 +26,7 @@ const (
 	otherLocks    verdict = "NOWAIT or SKIP LOCKED shows a harmless difference in the locks"
 	earlySnapshot verdict = "a trigger begins the snapshot before its statement waits"
 	lateSnapshot  verdict = "only MySQL begins the snapshot in a subquery that no row needs"
+	freshSubquery verdict = "only MySQL runs a locking SELECT's subquery before the wait"
 	mysqlVaries   verdict = "MySQL varies"
 
 	otherResult verdict = "A RESULT DIFFERS"
@@ -281,7 +282,9 @@ func (c *comparison) judgeDifference(p *play, want, have outcome) verdict {
 	case have[session] == waits:
 		return c.judgeOwnOrder(p, extraWait)
 	case want[session] != waits && session != p.steps[len(p.steps)-1].session && p.isWeak(session):
-		return c.judgeWeakWaiter(p, session, have[session])
+		return c.judgeWaiter(p, session, have[session], weakLevel)
+	case want[session] != waits && session != p.steps[len(p.steps)-1].session && nestedRead.MatchString(p.lastCompleted(session)):
+		return c.judgeWaiter(p, session, have[session], freshSubquery)
 	case want[session] != waits && c.onlyVictimsIDsDiffer(p, want[session], have[session]):
 		return partialWork
 	case want[session] != waits:
@@ -318,19 +321,35 @@ func (c *comparison) judgeOwnOrder(p *play, harmless verdict) verdict {
 	return otherTables
 }
 
-// judgeWeakWaiter judges a statement that has a different result after a wait below REPEATABLE READ. MySQL's scan may
-// already have passed rows that were committed meanwhile, so panda may also answer as if the statement had begun after
-// that commit.
-func (c *comparison) judgeWeakWaiter(p *play, session int, have string) verdict {
+// judgeWaiter judges a statement that has a different result after a wait. MySQL may have read rows without locks before the
+// wait, so panda may also answer as if the statement had begun after the commit. Below REPEATABLE READ, panda may wait at
+// a later row than MySQL, and then answer as if its transaction had run first.
+func (c *comparison) judgeWaiter(p *play, session int, have string, harmless verdict) verdict {
 	completed := p.completionOrder()
-	v := c.judgeOwnOrder(p, weakLevel)
-	if e := c.replay(c.stages[0], session, completed); e == nil || !sameResult(e.last, have) {
-		return otherResult
+	v := c.judgeOwnOrder(p, harmless)
+	if e := c.replay(c.stages[0], session, completed); e != nil && sameResult(e.last, have) {
+		return v
 	}
-	return v
+	if harmless == weakLevel && completed[len(completed)-2].text == "commit" {
+		late, early := c.replayBothOrders(slices.Delete(completed, len(completed)-2, len(completed)-1), session)
+		if late != nil && early != nil && sameResult(early.last, have) && slices.Equal(early.tables, p.tables[1]) && slices.EqualFunc(early.others, late.others, sameResult) {
+			return harmless
+		}
+	}
+	return otherResult
 }
 
-// onlyWeakWaiterDiffers is judgeWeakWaiter for a statement that has the same result on both servers, but has changed other
+// lastCompleted returns the last statement of a session that has ended on panda.
+func (p *play) lastCompleted(session int) (text string) {
+	for _, s := range p.completionOrder() {
+		if s.session == session {
+			text = s.text
+		}
+	}
+	return text
+}
+
+// onlyWeakWaiterDiffers is judgeWaiter for a statement that has the same result on both servers, but has changed other
 // rows, as an UPDATE with LIMIT can.
 func (c *comparison) onlyWeakWaiterDiffers(p *play) bool {
 	waiter := -1
@@ -622,13 +641,22 @@ func (c *comparison) onlyPlainReadsDiffer(steps schedule, session int) bool {
 // single-table UPDATE with a subquery.
 var copyingWrite = regexp.MustCompile(`^(insert|replace)[^(]*\([^)]*\) (select|with) |^update \w+ a (\w+ index \(\w*\) )?set .*\(select `)
 
+// callsCopyingWrite reports whether a statement calls a procedure whose only write is a copyingWrite.
+func (c *comparison) callsCopyingWrite(statement string) bool {
+	name, _, _ := strings.Cut(strings.TrimPrefix(statement, "call "), "(")
+	return slices.ContainsFunc(c.schema.definitions, func(d string) bool {
+		parts := strings.Split(d, ";") // the declaration, the write, the result and END
+		return strings.HasPrefix(d, "create procedure "+name+"(") && len(parts) == 4 && copyingWrite.MatchString(strings.TrimSpace(parts[1]))
+	})
+}
+
 // onlyWeakReadsDiffer reports whether the order of the transactions matters only to such writes of the other sessions.
 // Unlike orderMattersAnyway, it also applies if those sessions have locking SELECTs, whose results must not change.
 func (c *comparison) onlyWeakReadsDiffer(steps schedule, p *play, session int) bool {
 	var rest schedule
 	begins := transactionStarts(steps)
 	for i, s := range steps {
-		if s.session == session || i < begins[s.session] || !p.isWeak(s.session) || !copyingWrite.MatchString(s.text) {
+		if s.session == session || i < begins[s.session] || !p.isWeak(s.session) || !copyingWrite.MatchString(s.text) && !c.callsCopyingWrite(s.text) {
 			rest = append(rest, s)
 		}
 	}

@@ -295,7 +295,7 @@ func (g *generator) assignment(alias string, in scope) string {
 // orderOfChanges returns the ORDER BY that an UPDATE or DELETE needs to be comparable. A MEMORY table keeps the changes
 // that precede an error, and its triggers see the order of the rows.
 func (g *generator) orderOfChanges(t *table) string {
-	if g.compared && t.engine == "MEMORY" {
+	if g.compared && (t.engine == "MEMORY" || t.engine != innoDB && len(t.triggers) > 0) { // a trigger's error leaves the earlier rows changed
 		return byAllColumns
 	}
 	return ""
