@@ -5,7 +5,7 @@
 // PANDA_TEST selects the tier:
 //
 //   - unset: the gate (`make test`). Sizes are small, seeds are fixed, and no test asserts a duration.
-//   - long: `make test-long`. Full sizes, whole suites, a new seed for each run.
+//   - long: `make test-long`. Full sizes, whole suites, a new seed for each run (but see PinnedSeed).
 //   - bench: `make bench`. Tests that assert durations or ratios, for a quiet machine.
 //
 // With -short (`make check`), tests that need the binary are skipped.

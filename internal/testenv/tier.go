@@ -97,6 +97,17 @@ func Seed(t testing.TB) uint64 {
 	return seed
 }
 
+// PinnedSeed is like Seed, but returns `long` in the long tier. It is for comparisons in which most new seeds find an
+// accident of the original that has no name yet. PANDA_TEST_SEED still starts a search, whose findings a person must read.
+func PinnedSeed(t testing.TB, long uint64) uint64 {
+	t.Helper()
+	if Long() && os.Getenv("PANDA_TEST_SEED") == "" {
+		t.Logf("PANDA_TEST_SEED=%d", long)
+		return long
+	}
+	return Seed(t)
+}
+
 // Within logs how long something took. In the bench tier, it fails the test if the duration exceeds `limit`.
 func Within(t testing.TB, what string, took, limit time.Duration) {
 	t.Helper()

@@ -104,16 +104,7 @@ func disputedLine(seed uint64, f *finding) string {
 
 func TestNewApplications(t *testing.T) {
 	testenv.LongOnly(t)
-	search(t, newBench(t, true), firstSeed(t, 39332397), 1_000_000)
-}
-
-// firstSeed returns PANDA_TEST_SEED, or else a seed whose differences all have names. New seeds keep finding bugs of
-// MySQL that no rule names yet, so a search with them needs a person to read its findings.
-func firstSeed(t *testing.T, fixed uint64) uint64 {
-	if os.Getenv("PANDA_TEST_SEED") != "" {
-		return testenv.Seed(t)
-	}
-	return fixed
+	search(t, newBench(t, true), testenv.PinnedSeed(t, 39332397), 1_000_000)
 }
 
 // generate returns an application that the bench can judge.

@@ -10,7 +10,7 @@ import (
 // TestMySQL8Applications is TestNewApplications for the 8.4 personality. MySQL 8.4 is the only judge.
 func TestMySQL8Applications(t *testing.T) {
 	testenv.LongOnly(t)
-	search(t, newMySQL8Bench(t), firstSeed(t, 100), 50_000)
+	search(t, newMySQL8Bench(t), testenv.PinnedSeed(t, 100), 50_000)
 }
 
 func newMySQL8Bench(t *testing.T) *bench {
