@@ -22,7 +22,8 @@
 // that take no locks in MySQL either. TestNeedlessWaits checks the limits of that rule.
 //
 // A snapshot may begin at another step, and a waiter below REPEATABLE READ may see a commit that it has waited for, if a
-// replay on MySQL then gives panda's results. So may the subquery of a locking SELECT. A deadlock's victim may use up other ids.
+// replay on MySQL then gives panda's results. The subquery of a locking SELECT may also see that commit. Below REPEATABLE
+// READ, a write that waits in a trigger on MySQL may answer as if it had run first. A deadlock's victim may use up other ids.
 //
 // Any other failure is excused in two cases. The first is an outcome that MySQL leaves undefined, such as a race between
 // two waiters; this excuse ends as soon as no session waits. The second is a failure that disappears in a replay although

@@ -1,6 +1,7 @@
 package mysqlhistory
 
 import (
+	"fmt"
 	"regexp"
 	"slices"
 	"strings"
@@ -282,9 +283,9 @@ func (c *comparison) judgeDifference(p *play, want, have outcome) verdict {
 	case have[session] == waits:
 		return c.judgeOwnOrder(p, extraWait)
 	case want[session] != waits && session != p.steps[len(p.steps)-1].session && p.isWeak(session):
-		return c.judgeWaiter(p, session, have[session], weakLevel)
+		return c.judgeWaiter(p, session, want[session], have[session], weakLevel)
 	case want[session] != waits && session != p.steps[len(p.steps)-1].session && nestedRead.MatchString(p.lastCompleted(session)):
-		return c.judgeWaiter(p, session, have[session], freshSubquery)
+		return c.judgeWaiter(p, session, want[session], have[session], freshSubquery)
 	case want[session] != waits && c.onlyVictimsIDsDiffer(p, want[session], have[session]):
 		return partialWork
 	case want[session] != waits:
@@ -322,21 +323,30 @@ func (c *comparison) judgeOwnOrder(p *play, harmless verdict) verdict {
 }
 
 // judgeWaiter judges a statement that has a different result after a wait. MySQL may have read rows without locks before the
-// wait, so panda may also answer as if the statement had begun after the commit. Below REPEATABLE READ, panda may wait at
-// a later row than MySQL, and then answer as if its transaction had run first.
-func (c *comparison) judgeWaiter(p *play, session int, have string, harmless verdict) verdict {
+// wait, so panda may also answer as if the statement had begun after the commit. Below REPEATABLE READ, MySQL may wait in
+// a trigger and panda at a later row. Panda's write has then skipped an uncommitted row, as if it had run first.
+func (c *comparison) judgeWaiter(p *play, session int, want, have string, harmless verdict) verdict {
 	completed := p.completionOrder()
 	v := c.judgeOwnOrder(p, harmless)
 	if e := c.replay(c.stages[0], session, completed); e != nil && sameResult(e.last, have) {
 		return v
 	}
-	if harmless == weakLevel && completed[len(completed)-2].text == "commit" {
+	last := completed[len(completed)-1]
+	if harmless == weakLevel && last.session == session && c.firesTrigger(last.text) && changesFewerRows(have, want) && completed[len(completed)-2].text == "commit" {
 		late, early := c.replayBothOrders(slices.Delete(completed, len(completed)-2, len(completed)-1), session)
 		if late != nil && early != nil && sameResult(early.last, have) && slices.Equal(early.tables, p.tables[1]) && slices.EqualFunc(early.others, late.others, sameResult) {
 			return harmless
 		}
 	}
 	return otherResult
+}
+
+// changesFewerRows reports whether a write has changed some rows, but fewer than another run of it.
+func changesFewerRows(result, other string) bool {
+	var rows, others int
+	fmt.Sscanf(result, "ok %d", &rows)
+	fmt.Sscanf(other, "ok %d", &others)
+	return rows > 0 && rows < others
 }
 
 // lastCompleted returns the last statement of a session that has ended on panda.
@@ -641,7 +651,7 @@ func (c *comparison) onlyPlainReadsDiffer(steps schedule, session int) bool {
 // single-table UPDATE with a subquery.
 var copyingWrite = regexp.MustCompile(`^(insert|replace)[^(]*\([^)]*\) (select|with) |^update \w+ a (\w+ index \(\w*\) )?set .*\(select `)
 
-// callsCopyingWrite reports whether a statement calls a procedure whose only write is a copyingWrite.
+// callsCopyingWrite reports whether a statement calls a procedure whose only statement is a copyingWrite.
 func (c *comparison) callsCopyingWrite(statement string) bool {
 	name, _, _ := strings.Cut(strings.TrimPrefix(statement, "call "), "(")
 	return slices.ContainsFunc(c.schema.definitions, func(d string) bool {

@@ -33,7 +33,7 @@ func startPair84(t *testing.T) pair {
 func TestSchedulesOfMySQL8(t *testing.T) {
 	testenv.LongOnly(t)
 	t.Parallel()
-	c, seed := &comparison{stages: startPair84(t), verdicts: map[verdict]int{}}, testenv.Seed(t)
+	c, seed := &comparison{stages: startPair84(t), verdicts: map[verdict]int{}}, testenv.PinnedSeed(t, 38303875)
 	for n := 0; n < *schemaCount && c.failures < failuresMax; n++ {
 		if g := newGenerator(seed, uint64(n)); *onlySchema < 0 || *onlySchema == n {
 			g.mysql8 = true

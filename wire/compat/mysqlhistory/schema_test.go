@@ -145,9 +145,8 @@ func (g *generator) addTable(number int) {
 func (t *table) takesForeignKeys() bool { return t.engine == innoDB && !t.partitioned }
 
 // hasUndefinedOrder reports whether an index hint leaves the order of a table's rows open. MySQL reads one partition
-// after the other, and sorts the equal keys of a MEMORY table by the bytes of their rows' addresses. A MyISAM row's
-// position depends on the order in which earlier plans have deleted rows.
-func (t *table) hasUndefinedOrder() bool { return t.partitioned || t.engine != innoDB }
+// after the other, and sorts the equal keys of a MEMORY table by the bytes of their rows' addresses.
+func (t *table) hasUndefinedOrder() bool { return t.partitioned || t.engine == "MEMORY" }
 
 func (t *table) descendsFrom(other *table) bool {
 	return t.parent != nil && t.parent != t && (t.parent == other || t.parent.descendsFrom(other))

@@ -268,6 +268,9 @@ func (g *generator) insertSelect(t *table, in scope) string {
 	id := g.newID(t, pick(g, "a.id", "a.id % 60 + 5", "a.id % 60 + 1"))
 	if limit == "" && (id == "null" || !t.primaryKey) { // not always, because the mixed format logs a LIMIT as rows
 		limit = fmt.Sprint(" limit ", copiedRowsMax)
+		if g.compared && first.engine != innoDB && !joins && !first.hasUndefinedOrder() { // earlier plans have decided which gaps MyISAM's rows fill
+			condition += " order by a.id, a.k, a.u, a.p, a.v"
+		}
 	}
 	condition += limit
 	text := g.insert(t, fmt.Sprintf("select %s, a.k, %s, a.p, %s from %s where %s", id, pick(g, "null", "a.u"), g.integer(in.without(t).with("a.v")), from, condition), "a.v", "a.k")

@@ -56,6 +56,13 @@ func (c *comparison) checkWrongResults(t *testing.T) {
 			t.Errorf("a lost update at %s is excused", level)
 		}
 	}
+	for _, harmless := range []verdict{weakLevel, freshSubquery} {
+		p := played(step{0, "begin"}, step{0, "update t0 set v = 7 where id = 10"}, step{1, setLevel + "read committed"}, step{1, "select v from t0 where id = 10 for update"}, step{0, "commit"})
+		p.steps = p.steps[:5]
+		if fresh, stale := c.judgeWaiter(p, 1, "", "rows (7)", harmless), c.judgeWaiter(p, 1, "rows (7)", "rows (1)", harmless); fresh.fails() || !stale.fails() {
+			t.Errorf("after a wait, the new value gives %q, and the old one %q", fresh, stale)
+		}
+	}
 	for victim, want := range map[string]bool{insert: true, "delete from t1": false} {
 		p := record(schedule{{0, victim}, {1, read}}, outcome{deadlock}, outcome{1: "rows (51,1)"})
 		p.tables = [2][]string{{""}, {""}}
