@@ -18,6 +18,13 @@ import (
 	"github.com/pandabeardb/panda/slab/pages"
 )
 
+// requireKernel skips a test under QEMU's user mode, which lacks mlock2 and ignores the advice to prefault.
+func requireKernel(t *testing.T) {
+	if _, _, err := unix.Syscall(unix.SYS_MLOCK2, 0, 0, 0); err == unix.ENOSYS {
+		t.Skip("the system calls for memory are emulated")
+	}
+}
+
 // procNumber reads a value in kB from a /proc file, and returns it in bytes.
 func procNumber(t *testing.T, file, name string) int64 {
 	t.Helper()
@@ -162,6 +169,7 @@ func resident(t *testing.T, b []byte) (n int64) {
 
 // TestRunsArePrefaulted checks that runs are prefaulted, so that no loop waits for the kernel.
 func TestRunsArePrefaulted(t *testing.T) {
+	requireKernel(t)
 	for _, strict := range []bool{false, true} {
 		kernel := theSystem()
 		kernel.strict = strict
@@ -214,6 +222,7 @@ func TestResidentMemoryIsWithinTheLimit(t *testing.T) {
 
 // TestLockedMemory checks that memory up to the limit is locked, and that lowering the limit releases memory.
 func TestLockedMemory(t *testing.T) {
+	requireKernel(t)
 	const limit = 6 << 20 // within the default RLIMIT_MEMLOCK
 	locked := func() int64 { return procNumber(t, "/proc/self/status", "VmLck:") }
 	before := locked()
