@@ -415,12 +415,13 @@ func (a *Applier) BeforeUnloggedID() error {
 
 func (a *Applier) inDoubt() bool { return a.applied.Offset < a.doubt }
 
-// Refused reports whether the applier has stopped at a group in doubt. It stops there again until the mark is removed.
+// Refused reports whether the current group has failed because it is in doubt. It fails again until the mark is removed.
+// Abort resets Refused.
 func (a *Applier) Refused() bool { return a.refused }
 
 // refuseInDoubt returns the error for work that cannot be repeated safely.
 func (a *Applier) refuseInDoubt(what string) error {
-	a.refused = !a.HasUsedWorkers() // otherwise the caller repeats the batch, and the operator does not see this error
+	a.refused = true
 	e := errno.New(errno.SlaveFatalError, "")
 	e.Text += "a crash or a lost connection has interrupted " + what + ", which cannot be rolled back and may be complete, partial or missing. " +
 		"Check the tables, then repeat it with START SLAVE, or first skip it with SET GLOBAL sql_slave_skip_counter = 1"
@@ -487,7 +488,7 @@ func (a *Applier) Abort(cause error) (err error) {
 		err = a.host.StorePosition(storable(a.committed, a.doubt), false)
 	}
 	a.rows.queue.reset()
-	a.next, a.marked, a.ranDDL, a.mustCommit = a.applied, false, false, false
+	a.next, a.marked, a.ranDDL, a.mustCommit, a.refused = a.applied, false, false, false, false
 	a.state.CompareAndSwap(groupIrreversible, groupReversible)
 	return err
 }

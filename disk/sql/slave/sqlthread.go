@@ -100,7 +100,7 @@ func (s *Slave) applyRelayLog(ctx context.Context, session Session) *errno.Error
 	}
 	for {
 		err := t.run(ctx)
-		merged, parallel, repeatable := t.merging, t.applier.HasUsedWorkers(), !t.applier.Irreversible()
+		merged, parallel, repeatable, refused := t.merging, t.applier.HasUsedWorkers(), !t.applier.Irreversible(), t.applier.Refused()
 		failed := t.applier.Abort(err)
 		if parallel && ctx.Err() == nil && (failed != nil || !errors.Is(err, errUntil)) {
 			t.noteRepeatedBatch()
@@ -109,13 +109,13 @@ func (s *Slave) applyRelayLog(ctx context.Context, session Session) *errno.Error
 		if failed != nil && !errors.Is(failed, applier.ErrInterrupted) {
 			o.Log.Error("[mysql] Slave SQL: the position cannot be stored", "error", failed)
 		}
-		refused := t.applier.Refused() && !errors.Is(err, applier.ErrInterrupted) // STOP SLAVE hides the refusal from the operator
-		s.update(func() { s.applied.master.Mark, s.refused = t.applier.Position().Mark, refused })
+		s.update(func() { s.applied.master.Mark = t.applier.Position().Mark })
 		if errors.Is(err, errUntil) || errors.Is(err, applier.ErrInterrupted) || parallel {
 			return nil
 		}
 		if !repeatable || !t.shouldRetry(ctx, err, merged) {
 			o.Log.Error("[mysql] Slave SQL: stopped; fix the problem, and restart the thread with START SLAVE", "file", s.applied.master.File, "position", s.applied.master.Offset)
+			s.update(func() { s.refused = refused }) // a refusal counts only if the operator sees it
 			return describe(err)
 		}
 	}
