@@ -64,7 +64,6 @@ const (
 	setMax          = 64
 	decimalMax      = 65
 	decimalsMax     = 30
-	widthMax        = 255
 	floatBitsMax    = 24 // FLOAT(n) with more bits is a DOUBLE
 	doubleBitsMax   = 53
 	notFixed        = 31
@@ -443,8 +442,8 @@ func setNumericType(c *disk.Column, t *ast.DataType) error {
 			c.Length++
 		}
 	}
-	if c.Length > widthMax {
-		return errno.New(errno.TooBigDisplaywidth, c.Name, widthMax)
+	if c.Length > values.DisplayWidthMax {
+		return errno.New(errno.TooBigDisplaywidth, c.Name, values.DisplayWidthMax)
 	}
 	c.Flags |= disk.Flags(decimals << decimalsShift)
 	return nil

@@ -282,7 +282,7 @@ type Negation struct {
 
 func newNegation(s *eval.Session, x eval.Expression) eval.Expression {
 	t := x.Type()
-	n := &Negation{X: x, class: t.Class(), typ: eval.NumberType(disk.TypeLongLong, int(t.Length)+1, t.Decimals, t.Nullable)}
+	n := &Negation{X: x, class: t.Class(), typ: eval.NumberType(disk.TypeLongLong, min(int(t.Length)+1, math.MaxUint32), t.Decimals, t.Nullable)}
 	n.typ.Digits = uint8(t.Precision())
 	switch n.class {
 	case values.ClassInt:

@@ -137,6 +137,9 @@ func ColumnForType(name string, t *values.Type) disk.Column {
 		}
 	default:
 		c.Collation = collation.Binary
+		if t.Column.IsInteger() && c.Length > values.DisplayWidthMax { // computed from a long string; a dump could not restore such a column
+			c.Length = eval.IntDigits
+		}
 		if t.Column == disk.TypeDecimal && t.Decimals > values.ScaleMax { // a literal or a product can have more decimals than a column allows
 			whole, fitted := min(max(t.Precision()-int(t.Decimals), 0), values.PrecisionMax), *t
 			if t.Precision() >= values.PrecisionMax { // the precision was capped, which also shortened the integer part

@@ -31,6 +31,9 @@ type Type struct {
 	class            uint8    // the Class that values are computed in, plus 1; 0: that of Column
 }
 
+// DisplayWidthMax is the largest display width of a numeric column.
+const DisplayWidthMax = 255
+
 // The reply to a prepare command announces which parameters are integers. Some drivers send all other numbers as DOUBLE.
 const (
 	ExpectsSigned   = byte(disk.TypeLongLong)
