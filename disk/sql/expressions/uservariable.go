@@ -140,6 +140,8 @@ type Assignment struct {
 	Name string
 	X    eval.Expression
 	typ  values.Type
+
+	stored values.Type // the variable's type
 }
 
 func newAssignment(s *eval.Session, name string, x eval.Expression) eval.Expression {
@@ -158,6 +160,11 @@ func newAssignment(s *eval.Session, name string, x eval.Expression) eval.Express
 	} else if x.Type().Column == disk.TypeBit {
 		a.typ.Coercibility, a.typ.Length = values.CoercibilityNumeric, intLength
 	}
+	a.stored = a.typ
+	isDate := a.typ.Class() == values.ClassString && x.Type().Coercibility == values.CoercibilityNumeric && a.typ.Collation == collation.Binary
+	if isDate && eval.CollationInfo(s.Collation).CharMin == 1 { // the result is text, for which drivers do not return bytes
+		a.typ.Collation, a.typ.LengthInBytes = s.Collation, false
+	}
 	return a
 }
 
@@ -170,17 +177,19 @@ func (a *Assignment) Type() *values.Type { return &a.typ }
 func (a *Assignment) Volatility() eval.Volatility { return eval.Stable }
 
 func (a *Assignment) Eval(ctx *eval.Context) values.Value {
-	v := a.X.Eval(ctx)
+	v, t := a.X.Eval(ctx), &a.stored
+	if a.X.Type().Column == disk.TypeNull {
+		t = a.X.Type()
+	} else if v.IsTemporal() { // as after SET
+		text := a.stored
+		text.Collation, t = eval.Latin1, &text
+	}
 	if v.Kind == values.DecimalKind {
 		v = limitShownScale(ctx, ctx.NewDecimal(v.Decimal()))
 	} else if v.IsEnum() && a.typ.Class() == values.ClassInt { // BIT
 		v = v.AsInteger()
 	} else if v.IsTemporal() || v.IsEnum() {
 		v = values.OfString(ctx.ToString(&v, a.X.Type()))
-	}
-	t := &a.typ
-	if a.X.Type().Column == disk.TypeNull {
-		t = a.X.Type()
 	}
 	if !ctx.Session.Memory.Add(len(v.Bytes())) {
 		ctx.Fail(errno.NoMemory("a user variable"))

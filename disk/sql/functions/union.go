@@ -103,7 +103,7 @@ func enumWithNull(types []*values.Type) (*values.Type, bool) {
 
 // mergeUnionStrings widens the result for inputs that are not strings, and chooses how ENUM and SET are stored.
 func (c *Call) mergeUnionStrings(s *eval.Session, types []*values.Type) {
-	members, fixed, numbers := false, false, true
+	members, fixed, bits, numbers := false, false, false, true
 	for i, t := range types {
 		if i > 0 && t.Column == disk.TypeDouble && t.Name == "" {
 			c.typ.Length = max(c.typ.Length, uint32(computedDouble*eval.CollationInfo(c.typ.Collation).CharMax))
@@ -113,6 +113,7 @@ func (c *Call) mergeUnionStrings(s *eval.Session, types []*values.Type) {
 		}
 		members = members || t.Column == disk.TypeEnum || t.Column == disk.TypeSet
 		fixed = fixed || t.Column == disk.TypeString
+		bits = bits || t.Column == disk.TypeBit
 		numbers = numbers && t.Coercibility == values.CoercibilityNumeric
 		if c.typ.Collation == collation.Binary {
 			length := t.ByteLength()
@@ -123,10 +124,11 @@ func (c *Call) mergeUnionStrings(s *eval.Session, types []*values.Type) {
 		}
 	}
 	switch {
-	case c.typ.Collation == collation.Binary && c.typ.Coercibility == values.CoercibilityNumeric: // BIT merged with numbers becomes a binary string
+	case bits && c.typ.Collation == collation.Binary && c.typ.Coercibility == values.CoercibilityNumeric: // BIT merged with numbers becomes a binary string
 		c.typ.Coercibility = values.CoercibilityImplicit
 	case numbers: // numbers keep numeric coercibility for the next member
 		c.typ.Coercibility = values.CoercibilityNumeric
+		c.typ.ASCII = eval.CollationInfo(c.typ.Collation).CharMin > 1 // otherwise eval.DerivationOf treats it like any number
 	}
 	if members && !fixed && c.typ.Column == disk.TypeString {
 		c.typ.Column = disk.TypeVarChar

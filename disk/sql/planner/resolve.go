@@ -236,9 +236,16 @@ func (s *scope) columnRef(t *Table, column int) eval.Expression {
 		c.Type().InheritLength(t.Derived.Columns[column].Type)
 	}
 	if t.Derived != nil && !c.Type().IsTemporal() && t.Derived.aggregate(column) == nil { // computed strings keep their coercibility, but aggregates do not
-		if of := t.Derived.Columns[column].Type; of.Class() == values.ClassString && of.Coercibility != values.CoercibilityImplicit && of.Coercibility < values.CoercibilityNumeric {
+		switch of := t.Derived.Columns[column].Type; {
+		case of.Class() != values.ClassString || of.Coercibility == values.CoercibilityImplicit:
+		case of.Coercibility < values.CoercibilityNumeric:
 			c.Type().Coercibility = of.Coercibility
 			c.Type().ASCII = c.Type().ASCII || of.ASCII && t.Derived.Standard // it then suits a column of any character set
+		case of.Coercibility != values.CoercibilityNumeric || c.Type().Collation == collation.Binary:
+		case t.Derived.Union == nil && c.Type().Collation == latin1: // a date that is stored as text
+			c.Type().Coercibility = of.Coercibility
+		case eval.CollationInfo(c.Type().Collation).CharMin == 1: // dates and numbers in the connection's collation, like CONCAT of them
+			c.Type().Coercibility, c.Type().ASCII = values.CoercibilityCoercible, true
 		}
 	}
 	if t.Source != nil {

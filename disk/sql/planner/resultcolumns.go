@@ -107,7 +107,7 @@ func ColumnForType(name string, t *values.Type) disk.Column {
 	}
 	info, _ := collation.Lookup(t.Collation)
 	switch {
-	case t.Fraction > 0:
+	case t.Fraction > 0 && !t.Column.IsString():
 		c.SetFraction(int(t.Fraction))
 	case t.Column == disk.TypeJSON:
 		c.Collation = collation.Binary
