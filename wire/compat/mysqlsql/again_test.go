@@ -27,7 +27,7 @@ var (
 // new plan. A statement that begins with a comment bypasses the plan cache.
 func TestPlanReuse(t *testing.T) {
 	count, seed := testenv.Scale(150, 5000), testenv.Seed(t)
-	ours := &side{seed: seed, limit: pandaAnswerMax, start: func() *mysqld.Server {
+	ours := &side{seed: seed, isPanda: true, start: func() *mysqld.Server {
 		return mysqld.StartPanda(t, t.TempDir(), "--innodb-flush-log-at-trx-commit=0", "--character-set-server=utf8")
 	}}
 	ours.begin(t)

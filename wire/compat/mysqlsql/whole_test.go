@@ -29,27 +29,42 @@ type side struct {
 	*mysqld.Server
 	start func() *mysqld.Server
 	seed  uint64
-	limit time.Duration // for one statement; 0: answerMax
 	falls int
 	lost  error // the error of an auxiliary statement, which only observes or restores data
+
+	isPanda bool
+	later   []*side // for panda: a timeout is no failure if one of these is too slow as well
+}
+
+// limit returns the time for one statement.
+func (s *side) limit() time.Duration {
+	if s.isPanda {
+		return pandaAnswerMax
+	}
+	return answerMax
 }
 
 // query runs an auxiliary statement. 5.5.9 sometimes crashes just after it has answered the previous statement.
 func (s *side) query(format string, args ...any) [][][]byte {
-	s.Within(cmp.Or(s.limit, answerMax)) // the last deadline may have passed while the other servers worked
+	s.Within(s.limit()) // the last deadline may have passed while the other servers worked
 	rows, err := s.Rows(fmt.Sprintf(format, args...))
 	s.lost = cmp.Or(s.lost, err)
 	return rows
 }
 
-func (s *side) restart(t testing.TB, statement string, err error) outcome {
-	if s.limit == pandaAnswerMax {
+func (s *side) restart(t testing.TB, statement, changes string, err error) outcome {
+	late := errors.Is(err, os.ErrDeadlineExceeded)
+	// 5.5.9 evaluates a subquery with RAND() or UUID() as early as its other columns allow. Panda and the later versions
+	// evaluate it for each row of the whole join, which can take hundreds of times longer.
+	excused := late && s.lost == nil && unrepeatable.MatchString(statement) &&
+		slices.ContainsFunc(s.later, func(l *side) bool { return l.ask(t, statement, changes).late })
+	if s.isPanda && !excused {
 		t.Errorf("panda crashed or hung: %v\n%s\n%.8000s", err, statement, s.Log())
 	}
 	s.falls, s.lost = s.falls+1, nil
 	s.Kill()
 	s.begin(t)
-	return outcome{failed: "the server crashed: " + err.Error(), fell: true}
+	return outcome{failed: "the server crashed: " + err.Error(), fell: true, late: late}
 }
 
 func (s *side) begin(t testing.TB) {
@@ -74,7 +89,8 @@ type outcome struct {
 	changed  []string // the table afterwards
 	created  []string // the definition of a table that the statement made
 	vars     []string // the user variables afterwards
-	fell     bool
+	fell     bool     // the server was restarted
+	late     bool     // the reason was a timeout
 }
 
 // typeFlags are the flags that describe a column's type: NOT NULL, UNSIGNED, ZEROFILL, BLOB, ENUM and SET.
@@ -88,14 +104,14 @@ const (
 
 // ask sends a statement, and then undoes its changes.
 func (s *side) ask(t testing.TB, text, changes string) (o outcome) {
-	s.Within(cmp.Or(s.limit, answerMax))
+	s.Within(s.limit())
 	a, err := s.Ask(text)
 	var refused *mysqld.Error
 	switch {
 	case errors.As(err, &refused):
 		o.failed, o.message = fmt.Sprintf("error %d", refused.Code), refused.Text
 	case err != nil:
-		return s.restart(t, text, err)
+		return s.restart(t, text, changes, err)
 	default:
 		for _, c := range a.Columns {
 			o.columns = append(o.columns, c.Name)
@@ -116,7 +132,7 @@ func (s *side) ask(t testing.TB, text, changes string) (o outcome) {
 		o.changed, o.created = s.restore(changes)
 	}
 	if s.lost != nil {
-		return s.restart(t, text, s.lost)
+		return s.restart(t, text, changes, s.lost)
 	}
 	return o
 }
@@ -269,7 +285,7 @@ func sides(t *testing.T, seed uint64) (original, ours *side) {
 	original = &side{seed: seed, start: func() *mysqld.Server {
 		return mysqld.Start(t, mysqld.NewDir(t), "--innodb-flush-log-at-trx-commit=0", "--character-set-server=utf8")
 	}}
-	ours = &side{seed: seed, limit: pandaAnswerMax, start: func() *mysqld.Server {
+	ours = &side{seed: seed, isPanda: true, start: func() *mysqld.Server {
 		return mysqld.StartPanda(t, t.TempDir(), "--innodb-flush-log-at-trx-commit=0", "--character-set-server=utf8")
 	}}
 	original.begin(t)
@@ -355,6 +371,7 @@ func TestStatements(t *testing.T) {
 	original, ours := sides(t, seed)
 	g := &generator{Rand: rand.New(rand.NewPCG(seed, 4))}
 	kinds, wrong, later := map[string]int{}, differences{}, laterSides(t, seed)
+	ours.later = later
 	for i := range count {
 		s := g.statement()
 		compare := func() (kind, want, have string) {
@@ -363,6 +380,9 @@ func TestStatements(t *testing.T) {
 				return "", "", ""
 			}
 			b := ours.run(t, s)
+			if b.late {
+				return "timeout", "", ""
+			}
 			if kind, want, have = a.apart(&b, s.ordered()); kind == "rows" && a.tied(&b, s) {
 				kind = "ties"
 			}
