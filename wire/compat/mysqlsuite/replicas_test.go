@@ -41,6 +41,9 @@ func TestStatementsKeepReplicasEqual(t *testing.T) {
 		_, err := os.Stat(filepath.Join(*recordings, name))
 		return err != nil || strings.HasSuffix(name, onInnoDB) // a cluster uses InnoDB anyway
 	})
+	if len(names) == 0 {
+		t.Skip("no statements are recorded yet: run TestStatements first")
+	}
 	totals := map[string]int{}
 	for len(names) > 0 { // if a file has spoilt the cluster, continue with a new one
 		left := len(names)
