@@ -162,6 +162,9 @@ func newAssignment(s *eval.Session, name string, x eval.Expression) eval.Express
 	}
 	a.stored = a.typ
 	isDate := a.typ.Class() == values.ClassString && x.Type().Coercibility == values.CoercibilityNumeric && a.typ.Collation == collation.Binary
+	if isDate && x.Type().IsTemporal() { // as after SET
+		a.stored.Collation = eval.Latin1
+	}
 	if isDate && eval.CollationInfo(s.Collation).CharMin == 1 { // the result is text, for which drivers do not return bytes
 		a.typ.Collation, a.typ.LengthInBytes = s.Collation, false
 	}
@@ -177,19 +180,17 @@ func (a *Assignment) Type() *values.Type { return &a.typ }
 func (a *Assignment) Volatility() eval.Volatility { return eval.Stable }
 
 func (a *Assignment) Eval(ctx *eval.Context) values.Value {
-	v, t := a.X.Eval(ctx), &a.stored
-	if a.X.Type().Column == disk.TypeNull {
-		t = a.X.Type()
-	} else if v.IsTemporal() { // as after SET
-		text := a.stored
-		text.Collation, t = eval.Latin1, &text
-	}
+	v := a.X.Eval(ctx)
 	if v.Kind == values.DecimalKind {
 		v = limitShownScale(ctx, ctx.NewDecimal(v.Decimal()))
 	} else if v.IsEnum() && a.typ.Class() == values.ClassInt { // BIT
 		v = v.AsInteger()
 	} else if v.IsTemporal() || v.IsEnum() {
 		v = values.OfString(ctx.ToString(&v, a.X.Type()))
+	}
+	t := &a.stored
+	if a.X.Type().Column == disk.TypeNull {
+		t = a.X.Type()
 	}
 	if !ctx.Session.Memory.Add(len(v.Bytes())) {
 		ctx.Fail(errno.NoMemory("a user variable"))
