@@ -164,6 +164,8 @@ func TestHintsBringANodeUpToDate(t *testing.T) {
 	}
 	nodes[0].said(t, "a node is back, and gets the changes that it has missed")
 	nodes[0].Process.Kill()
+	// On a busy machine this failover can take longer than a read waits for it.
+	testenv.Await(t, "the other nodes to take over the killed node's slots", func() bool { return nodes[1].standing(t).Nodes[0].Owned == 0 })
 	exchange(t, c, get.String(), want.String())
 	nodes[1].order(t, "leave", "1")
 	untilWhole(t, nodes[1], 2)
