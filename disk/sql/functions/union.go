@@ -1,6 +1,8 @@
 package functions
 
 import (
+	"slices"
+
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/collation"
 	"github.com/pandabeardb/panda/disk/sql/eval"
@@ -123,9 +125,14 @@ func (c *Call) mergeUnionStrings(s *eval.Session, types []*values.Type) {
 			c.typ.Length = max(c.typ.Length, uint32(length))
 		}
 	}
-	switch {
-	case bits && c.typ.Collation == collation.Binary && c.typ.Coercibility == values.CoercibilityNumeric: // BIT merged with numbers becomes a binary string
+	switch binary := c.typ.Collation == collation.Binary && c.typ.Coercibility == values.CoercibilityNumeric; {
+	case binary && bits: // BIT merged with numbers becomes a binary string
 		c.typ.Coercibility = values.CoercibilityImplicit
+	case binary: // GREATEST(1, text) does too, but the collation of a later column wins
+		c.typ.Coercibility = values.CoercibilityCoercible
+	case numbers && collation.IsWide(c.typ.Collation) && slices.ContainsFunc(types, isLatin1): // a derived table's date stays in latin1
+		c.typ.Length /= uint32(eval.CollationInfo(c.typ.Collation).CharMax)
+		c.typ.Collation, c.typ.Coercibility, c.typ.ASCII = eval.Latin1, values.CoercibilityNumeric, false
 	case numbers: // numbers keep numeric coercibility for the next member
 		c.typ.Coercibility = values.CoercibilityNumeric
 		c.typ.ASCII = eval.CollationInfo(c.typ.Collation).CharMin > 1 // otherwise eval.DerivationOf treats it like any number
@@ -134,6 +141,8 @@ func (c *Call) mergeUnionStrings(s *eval.Session, types []*values.Type) {
 		c.typ.Column = disk.TypeVarChar
 	}
 }
+
+func isLatin1(t *values.Type) bool { return t.Collation == eval.Latin1 }
 
 const (
 	singleDigits = 6 // FLT_DIG
