@@ -16,9 +16,9 @@ t1 TIME(1), t4 TIME(4), t6 TIME(6), KEY (d0), KEY (d1), KEY (d6), KEY (s2), KEY 
 func (g generator) pick(choices ...string) string { return choices[g.IntN(len(choices))] }
 
 // grammar maps each placeholder to its templates. The first group is used at the maximum nesting depth. The grammar
-// avoids several faults of MySQL 5.7.20. That version prints -00:00:00, rounds a computed time to second 60, keeps a
-// TIME in JSON modulo 32 hours, removes a whole non-array value when asked to remove its element [0], and rounds the
-// sum of a JSON number and an integer.
+// avoids several faults of MySQL 5.7.20. That version rounds a computed time to second 60, keeps a TIME in JSON modulo
+// 32 hours, removes a whole non-array value when asked to remove its element [0], and rounds the sum of a JSON number
+// and an integer.
 var grammar = map[string][2][]string{
 	"datetime": {{"d1", "d3", "d6", "s2", "s6", "CAST(<stamp> AS DATETIME(<digits>))", "NOW(<digits>)"}, {
 		"CAST(<datetime> AS DATETIME(<digits>))", "(<datetime> + INTERVAL <amount>)", "DATE_SUB(<datetime>, INTERVAL <amount>)",
