@@ -38,11 +38,17 @@ func TestStatementsKeepReplicasEqual(t *testing.T) {
 	}
 	t.Setenv("PANDA_TEST_BINARY", s.panda)
 	names := slices.DeleteFunc(s.statementFiles(t), func(name string) bool {
-		_, err := os.Stat(filepath.Join(*recordings, name))
-		return err != nil || strings.HasSuffix(name, onInnoDB) // a cluster uses InnoDB anyway
+		return strings.HasSuffix(name, onInnoDB) // a cluster uses InnoDB anyway
 	})
-	if len(names) == 0 {
-		t.Skip("no statements are recorded yet: run TestStatements first")
+	if !*replayOnly {
+		t.Run("originals", func(t *testing.T) { recordMissing(t, s, *recordings, names, mysql55, mysql57) })
+	}
+	names = slices.DeleteFunc(names, func(name string) bool {
+		_, err := os.Stat(filepath.Join(*recordings, name))
+		return err != nil
+	})
+	if len(names) == 0 || *recordOnly {
+		t.Skip("there is no recording to play")
 	}
 	totals := map[string]int{}
 	for len(names) > 0 { // if a file has spoilt the cluster, continue with a new one
