@@ -52,11 +52,13 @@ func (s *side) query(format string, args ...any) [][][]byte {
 	return rows
 }
 
+var callsRandom = regexp.MustCompile(`rand\(|uuid`)
+
 func (s *side) restart(t testing.TB, statement, changes string, err error) outcome {
 	late := errors.Is(err, os.ErrDeadlineExceeded)
 	// 5.5.9 evaluates a subquery with RAND() or UUID() as early as its other columns allow. Panda and the later versions
 	// evaluate it for each row of the whole join, which can take hundreds of times longer.
-	excused := late && s.lost == nil && unrepeatable.MatchString(statement) &&
+	excused := late && s.lost == nil && callsRandom.MatchString(statement) &&
 		slices.ContainsFunc(s.later, func(l *side) bool { return l.ask(t, statement, changes).late })
 	if s.isPanda && !excused {
 		t.Errorf("panda crashed or hung: %v\n%s\n%.8000s", err, statement, s.Log())
