@@ -72,7 +72,7 @@ func newGenerator(t *testing.T) generator {
 var secondaryKeys = regexp.MustCompile(`, KEY \([^)]*\)`)
 
 // negativeZero matches a negative TIME that MySQL has rounded to zero. MySQL keeps its sign, and panda does not.
-var negativeZero = regexp.MustCompile(`-((?:00:00:00(?:\.0+)?|00 000000)\|)`)
+var negativeZero = regexp.MustCompile(`-(00:00:00(?:[. ]0+)?\|)`)
 
 // failsInUnusedValue reports whether panda may have refused a path in a value that MySQL does not evaluate, because
 // JSON_INSERT or JSON_REPLACE does not store it.

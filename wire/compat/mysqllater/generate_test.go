@@ -34,7 +34,7 @@ var grammar = map[string][2][]string{
 		"<datetime> BETWEEN <indexed> AND <datetime>", "<datetime> IN (<datetime>, <datetime>)"}},
 	"ofTimes": {{"<datetime>", "<time>", "<condition>", "UNIX_TIMESTAMP(<datetime>)", "MICROSECOND(<datetime>)", "SECOND(<time>)", "<datetime> + 0",
 		"<time> * 2", "<datetime> - <datetime>", "CAST(<datetime> AS DATETIME)", "CAST(TIME(<datetime>) AS TIME)", "CAST(<datetime> AS DATE)", "CAST(<indexed> AS SIGNED)",
-		"CAST(<time> AS DECIMAL(20, 3))", "CONCAT(<datetime>, '|', <time>)", "DATE_FORMAT(<datetime>, '%Y-%m-%d %T.%f')", "TIME_FORMAT(<time>, '%H %f')",
+		"CAST(<time> AS DECIMAL(20, 3))", "CONCAT(<datetime>, '|', <time>)", "DATE_FORMAT(<datetime>, '%Y-%m-%d %T.%f')", "TIME_FORMAT(<time>, '%H:%i:%s %f')",
 		"TIMESTAMPDIFF(MICROSECOND, <datetime>, <datetime>)", "DATEDIFF(<datetime>, <datetime>)", "EXTRACT(SECOND_MICROSECOND FROM <datetime>)",
 		"TIME_TO_SEC(<time>)", "FROM_UNIXTIME(UNIX_TIMESTAMP(s6))", "NULLIF(<datetime>, <datetime>)", "JSON_ARRAY(<datetime>, TIME(<datetime>))", "DAYOFWEEK(<datetime>)"}},
 	"query": {{"SELECT id FROM @ WHERE <condition> ORDER BY id", "SELECT COUNT(*), MIN(<datetime>), MAX(<time>) FROM @ WHERE <condition>",
