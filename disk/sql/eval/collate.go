@@ -32,6 +32,15 @@ func DerivationOf(t *values.Type) Derivation {
 	return Derivation{info, t.Coercibility, t.ASCII || t.Coercibility == values.CoercibilityNumeric || info.Charset == "ascii"}
 }
 
+// EncodingOf returns the collation in which the text of a type's values is encoded. A date such as MAX(d) reports the
+// connection's collation, but has one byte per character even if that collation is wide.
+func EncodingOf(t *values.Type) uint16 {
+	if collation.IsWide(t.Collation) {
+		return DerivationOf(t).Info.ID
+	}
+	return t.Collation
+}
+
 func (c *Derivation) isUnicode() bool {
 	return strings.Contains(unicodeCharsets, c.Info.Charset)
 }
@@ -393,14 +402,29 @@ var (
 	_ Wrapper = (*charsetConversion)(nil)
 )
 
-// Narrowed returns an expression whose strings can be read as numbers. Strings in a wide character set such as ucs2
-// are converted to UTF-8.
+// Narrowed returns an expression whose strings can be read as numbers or dates. Strings in a wide character set such
+// as ucs2 are converted to UTF-8.
 func Narrowed(e Expression) Expression {
 	t := e.Type()
 	if t.Class() != values.ClassString || !collation.IsWide(t.Collation) || t.IsTemporal() || t.Column == disk.TypeEnum || t.Column == disk.TypeSet || ColumnCount(e) != 1 {
 		return e
 	}
 	return NewCharsetConversion(e, collation.DefaultOf("utf8mb4"))
+}
+
+// HoldsDates reports whether the values of a type are dates or times. DATE_ADD() of a string returns them as a string.
+func HoldsDates(t *values.Type) bool {
+	return t.IsTemporal() || t.Column == disk.TypeString && t.Coercibility == values.CoercibilityNumeric
+}
+
+// NarrowBesideDates narrows the operands of a comparison if one of them is a date or a time. Otherwise the dates would
+// be converted to a wide character set, and neither they nor the strings would parse.
+func NarrowBesideDates(operands ...*Expression) {
+	if slices.ContainsFunc(operands, func(e *Expression) bool { return HoldsDates((*e).Type()) }) {
+		for _, e := range operands {
+			*e = Narrowed(*e)
+		}
+	}
 }
 
 // WithoutCharsetConversion returns the operand of an implicit conversion to another character set, and any other

@@ -143,6 +143,7 @@ func newComparator(s *Session, name string, x, y *Expression, rounds bool) (c Co
 		cacheConverted(x, values.ClassDecimal)
 		cacheConverted(y, values.ClassDecimal)
 	default:
+		*x, *y = Narrowed(*x), Narrowed(*y)
 		cacheConverted(x, values.ClassDouble)
 		cacheConverted(y, values.ClassDouble)
 		convertStringLiteral(x)
@@ -166,6 +167,7 @@ func (c Comparator) asStrings(s *Session, name string, x, y *Expression) (Compar
 // determine one common mode.
 func NewBetweenComparators(s *Session, name string, x, low, high *Expression) (below, above Comparator, err error) {
 	bindBetweenParameters(s, x, low, high)
+	NarrowBesideDates(x, low, high)
 	if err = cmp.Or(checkDateConstant(s, "between", *x, low), checkDateConstant(s, "between", *x, high)); err != nil {
 		return below, above, err
 	}
@@ -196,6 +198,7 @@ func NewBetweenComparators(s *Session, name string, x, low, high *Expression) (b
 	if class != values.ClassString {
 		dateAsNumber(s, *x, low)
 		dateAsNumber(s, *x, high)
+		*x, *low, *high = Narrowed(*x), Narrowed(*low), Narrowed(*high)
 		how := Comparator{Mode: compareModeOf(class)}
 		return how, how, nil
 	}

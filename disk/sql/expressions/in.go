@@ -146,6 +146,7 @@ func (in *In) aggregateCollations(s *eval.Session, name string) error {
 	if in.X.Type().Class() != values.ClassString || len(texts) == 1 {
 		return nil
 	}
+	eval.NarrowBesideDates(texts...)
 	won, err := eval.AggregateCollations(s, name, true, texts...)
 	if err != nil && len(texts) <= len(in.List) { // the error names the numbers too
 		all := []*eval.Expression{&in.X}
@@ -392,6 +393,7 @@ func newRowIn(s *eval.Session, x eval.Expression, list []eval.Expression, not bo
 					texts = append(texts, &row.Items[i])
 				}
 			}
+			eval.NarrowBesideDates(texts...)
 			won, err := eval.AggregateCollations(s, " IN ", true, texts...)
 			if err != nil {
 				return nil, err

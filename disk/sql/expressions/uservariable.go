@@ -156,13 +156,13 @@ func newAssignment(s *eval.Session, name string, x eval.Expression) eval.Express
 		s.SetVariable(a.Name, values.Value{}, &t)
 	}
 	if a.typ.Class() == values.ClassString {
-		a.typ.Coercibility = values.CoercibilityImplicit
+		a.typ.Coercibility, a.typ.Collation = values.CoercibilityImplicit, eval.EncodingOf(x.Type())
 	} else if x.Type().Column == disk.TypeBit {
 		a.typ.Coercibility, a.typ.Length = values.CoercibilityNumeric, intLength
 	}
 	a.stored = a.typ
 	isDate := a.typ.Class() == values.ClassString && x.Type().Coercibility == values.CoercibilityNumeric && a.typ.Collation == collation.Binary
-	if isDate && x.Type().IsTemporal() { // as after SET
+	if isDate { // as after SET
 		a.stored.Collation = eval.Latin1
 	}
 	if isDate && eval.CollationInfo(s.Collation).CharMin == 1 { // the result is text, for which drivers do not return bytes

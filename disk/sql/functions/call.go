@@ -285,6 +285,14 @@ func returnsNullableDouble(c *Call, s *eval.Session) error {
 // widerInteger maps an integer type to a signed type that holds all its unsigned values.
 var widerInteger = map[disk.Type]disk.Type{disk.TypeTiny: disk.TypeShort, disk.TypeShort: disk.TypeLong, disk.TypeLong: disk.TypeLongLong}
 
+// staysNarrow reports whether a function that returns one of the given arguments must aggregate their collations as a
+// comparison does. Otherwise it would convert dates to the connection's wide character set, in which they do not parse.
+func (c *Call) staysNarrow(s *eval.Session, indexes []int) bool {
+	return collation.IsWide(s.Collation) && !slices.ContainsFunc(indexes, func(n int) bool {
+		return !eval.HoldsDates(c.argType(n)) && !isNullLiteral(c.argType(n))
+	})
+}
+
 // mergeArgs sets a result type that can hold any of the given arguments, and converts them to one character set.
 func (c *Call) mergeArgs(s *eval.Session, compare bool, indexes ...int) error {
 	types := make([]*values.Type, len(indexes))
@@ -299,7 +307,7 @@ func (c *Call) mergeArgs(s *eval.Session, compare bool, indexes ...int) error {
 		for _, n := range indexes {
 			args = append(args, &c.Args[n])
 		}
-		won, err := eval.AggregateCollations(s, c.name, compare, args...)
+		won, err := eval.AggregateCollations(s, c.name, compare || c.name != "UNION" && c.staysNarrow(s, indexes), args...)
 		if err != nil {
 			return err
 		}

@@ -134,7 +134,7 @@ func prepareIfNull(c *Call, s *eval.Session) error {
 	c.typ.Nullable = c.argType(1).Nullable
 	x, y := c.argType(0), c.argType(1)
 	err := c.mergeArgs(s, !s.Personality.HasRevisedFunctions(), 0, 1)
-	if c.typ.Class() == values.ClassString && c.typ.Coercibility == values.CoercibilityNumeric { // NULLIF treats dates as strings
+	if c.typ.Class() == values.ClassString && c.typ.Coercibility == values.CoercibilityNumeric && !collation.IsWide(s.Collation) { // NULLIF treats dates as strings
 		c.typ.Collation, c.typ.Coercibility, c.typ.ASCII = s.Collation, values.CoercibilityCoercible, true
 	}
 	c.setMergedLength(x, y)
@@ -143,6 +143,7 @@ func prepareIfNull(c *Call, s *eval.Session) error {
 }
 
 func prepareNullIf(c *Call, s *eval.Session) error {
+	eval.NarrowBesideDates(&c.Args[0], &c.Args[1])
 	x, y := *c.argType(0), c.argType(1)
 	won := connectionDerivation(s)
 	if x.Class() == values.ClassString {
@@ -154,7 +155,7 @@ func prepareNullIf(c *Call, s *eval.Session) error {
 		if y.Class() == values.ClassString { // a numeric argument is not converted
 			c.Args[1] = other
 		}
-		if mixed.Coercibility < values.CoercibilityNumeric {
+		if mixed.Coercibility < values.CoercibilityNumeric || collation.IsWide(s.Collation) {
 			won = mixed
 		}
 	}
@@ -268,7 +269,11 @@ type greatestState struct {
 
 // prepareGreatestOrLeast chooses one comparison mode for all arguments of GREATEST or LEAST.
 func prepareGreatestOrLeast(c *Call, s *eval.Session) error {
-	indexes := make([]int, len(c.Args))
+	indexes, args := make([]int, len(c.Args)), make([]*eval.Expression, len(c.Args))
+	for i := range args {
+		args[i] = &c.Args[i]
+	}
+	eval.NarrowBesideDates(args...)
 	whole := 0
 	var date *values.Type
 	class := c.argType(0).Class()
@@ -301,7 +306,7 @@ func prepareGreatestOrLeast(c *Call, s *eval.Session) error {
 	c.typ.Merged, c.typ.Textual = true, true
 	switch class {
 	case values.ClassString:
-		won, err := c.aggregateCollations(s, 0, len(c.Args))
+		won, err := eval.AggregateCollations(s, c.name, c.staysNarrow(s, indexes), args...)
 		if err != nil {
 			return err
 		}

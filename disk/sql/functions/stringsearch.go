@@ -62,7 +62,7 @@ func charLength(c *Call, ctx *eval.Context) values.Value {
 	if !ok {
 		return values.Value{}
 	}
-	return values.OfInt(int64(values.CharLength(text, c.argType(0).Collation)))
+	return values.OfInt(int64(values.CharLength(text, eval.EncodingOf(c.argType(0)))))
 }
 
 func ascii(c *Call, ctx *eval.Context) values.Value {
@@ -84,7 +84,7 @@ func ord(c *Call, ctx *eval.Context) values.Value {
 	if len(text) == 0 {
 		return values.OfInt(0)
 	}
-	m := eval.NewMatcher(eval.CollationInfo(c.argType(0).Collation))
+	m := eval.NewMatcher(eval.CollationInfo(eval.EncodingOf(c.argType(0))))
 	return values.OfInt(int64(disk.FormIndex.Uint(m.Next(text))))
 }
 
