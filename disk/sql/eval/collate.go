@@ -409,7 +409,8 @@ func Narrowed(e Expression) Expression {
 	if t.Class() != values.ClassString || !collation.IsWide(t.Collation) || t.IsTemporal() || t.Column == disk.TypeEnum || t.Column == disk.TypeSet || ColumnCount(e) != 1 {
 		return e
 	}
-	return NewCharsetConversion(e, collation.DefaultOf("utf8mb4"))
+	_, rules, _ := strings.Cut(CollationInfo(t.Collation).Name, "_") // the strings may also be compared with each other
+	return NewCharsetConversion(e, cmp.Or(collation.ByName("utf8mb4_"+rules), collation.DefaultOf("utf8mb4")))
 }
 
 // HoldsDates reports whether the values of a type are dates or times. DATE_ADD() of a string returns them as a string.

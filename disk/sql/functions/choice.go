@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/collation"
 	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
@@ -40,7 +41,7 @@ func (c *Call) reviseChoice(s *eval.Session, candidates []eval.Expression) {
 				c.setStringTypeBytes(t.ByteLength(), eval.DerivationOf(&c.typ))
 			}
 		}
-		if c.typ.Coercibility == values.CoercibilityNumeric {
+		if c.typ.Coercibility == values.CoercibilityNumeric && !collation.IsWide(s.Collation) { // see staysNarrow
 			c.setStringType(c.typ.CharLength(), connectionDerivation(s))
 		}
 	case c.typ.Column == disk.TypeDecimal: // MIN, MAX and others take only the length
