@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -205,10 +206,15 @@ func (s *soak) compareReplicas() {
 
 var alarming = regexp.MustCompile(`(?m)^.*(BUG: |FATAL: |panic|fatal error|differ|halts).*$`)
 
+// interruptedDDL is the reason for which a leader halts if a fault deposes it during DDL. The replica then fetches a
+// copy, as the manual says.
+var interruptedDDL = regexp.MustCompile(`while it was the leader, it changed .*, and the change was not committed`)
+
 // searchLog reports the alarming lines that a node has logged since the last call.
 func (s *soak) searchLog(n *mysqlcluster.Node) {
 	text, read := n.Log(), &s.logRead[n.Number-1]
-	for _, line := range alarming.FindAllString(text[*read:], 10) {
+	lines := slices.DeleteFunc(alarming.FindAllString(text[*read:], -1), interruptedDDL.MatchString)
+	for _, line := range lines[:min(len(lines), 10)] {
 		s.report("node %d has logged: %s", n.Number, line)
 	}
 	*read = len(text)
