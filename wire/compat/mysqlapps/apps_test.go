@@ -30,6 +30,8 @@ const (
 	disputedFile = "testdata/disputed.txt"
 	// shownMax bounds the findings of one kind that are printed for an application. They usually have one cause.
 	shownMax = 1
+	// progressStep is the number of statements after which a search logs its progress. A whole search takes hours.
+	progressStep = 25_000
 )
 
 func findingName(seed uint64, step int) string { return fmt.Sprint(seed, ":", step) }
@@ -139,6 +141,9 @@ func search(t *testing.T, b *bench, first uint64, statements int) {
 		judged, failed, findings = judged+v.judged, failed+v.failed, findings+len(v.findings)
 		for reason, n := range v.explained {
 			explained[reason] += n
+		}
+		if judged/progressStep > (judged-v.judged)/progressStep {
+			t.Logf("%d statements compared; to continue from here, set PANDA_TEST_SEED=%d", judged, seed+1)
 		}
 	}
 	for _, reason := range slices.Sorted(maps.Keys(explained)) {
