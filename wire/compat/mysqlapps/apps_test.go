@@ -30,7 +30,7 @@ const (
 	disputedFile = "testdata/disputed.txt"
 	// shownMax bounds the findings of one kind that are printed for an application. They usually have one cause.
 	shownMax = 1
-	// progressStep is the number of statements after which a search logs its progress. A whole search takes hours.
+	// progressStep is the number of statements after which a search logs its progress, which -v shows at once.
 	progressStep = 25_000
 )
 

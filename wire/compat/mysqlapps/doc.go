@@ -67,7 +67,7 @@
 // reach. On new seeds, about one statement in 60,000 differs, mostly through a bug of MySQL that no rule names.
 // To search for five minutes with little shrinking, and then to shrink a finding fully:
 //
-//	PANDA_TEST=long PANDA_TEST_SEED=$RANDOM go test ./wire/compat/mysqlapps -run New -for 5m -effort 1000
+//	PANDA_TEST=long PANDA_TEST_SEED=$RANDOM go test -v ./wire/compat/mysqlapps -run New -for 5m -effort 1000
 //	PANDA_TEST=long go test ./wire/compat/mysqlapps -run New -only SEED:STEP
 //
 // # MySQL 8.4
@@ -82,5 +82,5 @@
 // mostly through a bug of MySQL that no rule names; a change of the generator can expose such a bug too. MySQL 8's DDL
 // makes shrinking slow, so search with little of it. -paths 2 gives each application only one of the three other paths:
 //
-//	PANDA_TEST=long PANDA_TEST_SEED=$RANDOM go test -timeout 1h ./wire/compat/mysqlapps -run MySQL8 -statements 200000 -effort 1500 -paths 2
+//	PANDA_TEST=long PANDA_TEST_SEED=$RANDOM go test -v -timeout 1h ./wire/compat/mysqlapps -run MySQL8 -statements 200000 -effort 1500 -paths 2
 package mysqlapps

@@ -8,7 +8,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -213,9 +212,12 @@ var interruptedDDL = regexp.MustCompile(`while it was the leader, it changed .*,
 // searchLog reports the alarming lines that a node has logged since the last call.
 func (s *soak) searchLog(n *mysqlcluster.Node) {
 	text, read := n.Log(), &s.logRead[n.Number-1]
-	lines := slices.DeleteFunc(alarming.FindAllString(text[*read:], -1), interruptedDDL.MatchString)
-	for _, line := range lines[:min(len(lines), 10)] {
-		s.report("node %d has logged: %s", n.Number, line)
+	for _, line := range alarming.FindAllString(text[*read:], 20) {
+		if interruptedDDL.MatchString(line) {
+			s.log("node %d has halted after interrupted DDL: %s", n.Number, line)
+		} else {
+			s.report("node %d has logged: %s", n.Number, line)
+		}
 	}
 	*read = len(text)
 }
