@@ -15,6 +15,8 @@ import (
 
 const differencesMax = 10 // a test stops after this many
 
+const statementTimeout = 2 * time.Minute
+
 // A pair is panda and MySQL 8.4, each with a current database named app, and a seeded source of random numbers.
 type pair struct {
 	*rand.Rand
@@ -44,8 +46,10 @@ func (p *pair) pick(choices ...string) string { return choices[p.IntN(len(choice
 // must runs statements that must succeed on both servers.
 func (p *pair) must(statements string) {
 	p.t.Helper()
-	p.mysql.Must("%s", statements)
-	p.panda.Must("%s", statements)
+	for _, s := range []*mysqld.Server{p.mysql, p.panda} {
+		s.Within(statementTimeout)
+		s.Must("%s", statements)
+	}
 }
 
 // exec runs a statement once on each server, compares the answers, and returns MySQL's. Rows may come in any order.
@@ -96,7 +100,7 @@ func isError(answer string) bool { return strings.HasPrefix(answer, "error ") }
 
 // answer returns a server's error code, affected rows or result rows as text.
 func (p *pair) answer(s *mysqld.Server, statement string, ordered bool) string {
-	s.Within(2 * time.Minute)
+	s.Within(statementTimeout)
 	a, err := s.Ask(statement)
 	var refused *mysqld.Error
 	switch {
