@@ -46,10 +46,15 @@ func (p *pair) pick(choices ...string) string { return choices[p.IntN(len(choice
 // must runs statements that must succeed on both servers.
 func (p *pair) must(statements string) {
 	p.t.Helper()
-	for _, s := range []*mysqld.Server{p.mysql, p.panda} {
-		s.Within(statementTimeout)
-		s.Must("%s", statements)
-	}
+	p.mustOn(p.mysql, statements)
+	p.mustOn(p.panda, statements)
+}
+
+// mustOn runs statements that must succeed on one server.
+func (p *pair) mustOn(s *mysqld.Server, statements string) {
+	p.t.Helper()
+	s.Within(statementTimeout)
+	s.Must("%s", statements)
 }
 
 // exec runs a statement once on each server, compares the answers, and returns MySQL's. Rows may come in any order.
@@ -72,9 +77,9 @@ func (p *pair) query(query string, ordered bool) {
 		return
 	}
 	p.check("cached", query, p.answer(p.panda, query, ordered), want)
-	p.panda.Must("SET panda_optimizer = OFF")
+	p.mustOn(p.panda, "SET panda_optimizer = OFF")
 	p.check("without the optimizer", query, p.answer(p.panda, query, ordered), want)
-	p.panda.Must("SET panda_optimizer = ON, @query = _utf8mb4 X'%x'; PREPARE prepared FROM @query", query)
+	p.mustOn(p.panda, fmt.Sprintf("SET panda_optimizer = ON, @query = _utf8mb4 X'%x'; PREPARE prepared FROM @query", query))
 	for range 2 {
 		p.check("prepared", query, p.answer(p.panda, "EXECUTE prepared", ordered), want)
 	}

@@ -109,7 +109,7 @@ func TestWindows(t *testing.T) {
 func TestSpilledWindows(t *testing.T) {
 	p := newPair(t)
 	p.createSample(2600)
-	p.panda.Must("SET sort_buffer_size = 32768")
+	p.mustOn(p.panda, "SET sort_buffer_size = 32768")
 	p.must("ALTER TABLE sample ADD padding CHAR(200); UPDATE sample SET padding = REPEAT(id, 50)")
 	for range 30 {
 		p.exec("SELECT id, CRC32(padding), " + p.windowCall("1|130|1024|1100") + " FROM sample")

@@ -223,8 +223,8 @@ func TestSlaveAppliesFailedStatementOnce(t *testing.T) {
 		serverText(t, master, fmt.Sprintf("USE tenant_%d; CREATE TABLE m (id INT, n INT, u INT UNIQUE) ENGINE=MEMORY; INSERT m VALUES (1, 0, 1), (2, 0, 2)", i))
 		awaitMaster(t, c, master)
 		n.Must("STOP SLAVE SQL_THREAD")
-		if _, err := Text(master.Conn, "UPDATE m SET n = n + 1, u = 1"); err == nil {
-			t.Fatal("the master has found no duplicate")
+		if _, err := Text(master.Conn, "UPDATE m SET n = n + 1, u = 1"); ErrorCode(err) != 1062 {
+			t.Fatalf("the master has reported %v, want a duplicate key", err)
 		}
 		serverText(t, master, "INSERT m VALUES (3, 0, 3); INSERT trail VALUES (1, LEFT('"+strings.Repeat("x", 40<<10)+"', 1))") // a backlog, so that groups are merged
 		end := strings.Fields(serverText(t, master, "SHOW MASTER STATUS"))

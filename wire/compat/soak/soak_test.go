@@ -209,13 +209,15 @@ var alarming = regexp.MustCompile(`(?m)^.*(BUG: |FATAL: |panic|fatal error|diffe
 // copy, as the manual says.
 var interruptedDDL = regexp.MustCompile(`while it was the leader, it changed .*, and the change was not committed`)
 
-// searchLog reports the alarming lines that a node has logged since the last call.
+// searchLog reports the alarming lines that a node has logged since the last call. It only logs halts after
+// interrupted DDL.
 func (s *soak) searchLog(n *mysqlcluster.Node) {
 	text, read := n.Log(), &s.logRead[n.Number-1]
-	for _, line := range alarming.FindAllString(text[*read:], 20) {
+	reports := 0
+	for _, line := range alarming.FindAllString(text[*read:], -1) {
 		if interruptedDDL.MatchString(line) {
 			s.log("node %d has halted after interrupted DDL: %s", n.Number, line)
-		} else {
+		} else if reports++; reports <= 20 {
 			s.report("node %d has logged: %s", n.Number, line)
 		}
 	}
