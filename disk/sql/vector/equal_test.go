@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 
@@ -45,7 +46,10 @@ var (
 	allColumns = append(append(append([]column{}, numberColumns...), dateColumns...), textColumns...)
 )
 
-const tableRows = 700
+const (
+	tableRows       = 700
+	smallSortBuffer = "32768" // makes GROUP BY spill
+)
 
 type generator struct{ *rand.Rand }
 
@@ -191,7 +195,13 @@ func (c client) must(statements string) {
 
 // answer returns a query's rows or error, and its warnings.
 func (c client) answer(query string) string {
-	return sqltest.Run(c.Session, query) + sqltest.Run(c.Session, "SHOW WARNINGS") + sqltest.Run(c.Session, "SELECT @@warning_count")
+	rows := sqltest.Run(c.Session, query)
+	warnings := sqltest.Run(c.Session, "SHOW WARNINGS") + sqltest.Run(c.Session, "SELECT @@warning_count")
+	// Unsorted groups come in arrival order until they are spilled, and batches begin to spill at another group than rows do.
+	if strings.HasSuffix(query, "ORDER BY NULL") && strings.Contains(sqltest.Run(c.Session, "SELECT @@sort_buffer_size"), smallSortBuffer) {
+		rows = strings.Join(slices.Sorted(strings.Lines(rows)), "")
+	}
+	return rows + warnings
 }
 
 func createTables(c client, g generator) {
@@ -228,7 +238,7 @@ func TestBatchesEqualRows(t *testing.T) {
 			writer.must("COMMIT")
 			reader.must("COMMIT; SET sql_mode = ''; BEGIN; SELECT COUNT(*) FROM few; REPLACE INTO compact VALUES " + g.row(1+g.IntN(300)))
 			reader.must(g.pick("SET sql_mode = ''", "SET sql_mode = 'TRADITIONAL'", "SET sql_mode = 'PAD_CHAR_TO_FULL_LENGTH,NO_UNSIGNED_SUBTRACTION'") +
-				g.pick("; SET sort_buffer_size = DEFAULT", "; SET sort_buffer_size = 32768"))
+				g.pick("; SET sort_buffer_size = DEFAULT", "; SET sort_buffer_size = "+smallSortBuffer))
 		}
 		if n%25 == 10 {
 			writer.must("COMMIT; BEGIN; REPLACE INTO compact VALUES " + g.row(310+g.IntN(tableRows)))
