@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -168,27 +169,35 @@ func TestUntilRefusesInterruptedRowEvents(t *testing.T) {
 	testenv.LongOnly(t)
 	t.Parallel()
 	s := startLogging(t, "--binlog-format=ROW")
-	s.Must(`CREATE DATABASE d; USE d; CREATE TABLE a (n INT) ENGINE=MyISAM; CREATE TABLE b LIKE a;
+	s.Must(`CREATE DATABASE d; USE d; CREATE TABLE a (n INT) ENGINE=MyISAM; CREATE TABLE b (n INT PRIMARY KEY) ENGINE=InnoDB;
 		CREATE TRIGGER g AFTER INSERT ON a FOR EACH ROW INSERT INTO b VALUES (1); INSERT INTO a VALUES (1)`)
 	log, err := os.ReadFile(s.at("log/bin.000001"))
 	must(t, err)
-	var events []byte
+	byKind := map[string][]byte{}
 	for _, e := range s.Query("SHOW BINLOG EVENTS") {
-		if kind := string(e[2]); kind == "Format_desc" || kind == "Table_map" || kind == "Write_rows" {
-			from, _ := strconv.Atoi(string(e[1]))
-			to, _ := strconv.Atoi(string(e[4]))
-			events = append(events, log[from:to]...)
-		}
+		from, _ := strconv.Atoi(string(e[1]))
+		to, _ := strconv.Atoi(string(e[4]))
+		byKind[string(e[2])] = append(byKind[string(e[2])], log[from:to]...)
 	}
+	// The log has a statement for each engine. Without the end-of-statement flag of a's event, they are one.
+	const rowFlagsOffset = 25
+	byKind["Write_rows"][rowFlagsOffset] &^= 1
+	events := slices.Concat(byKind["Format_desc"], byKind["Table_map"], byKind["Write_rows"])
 	s.backUp()
-	s.Must("LOCK TABLES b WRITE")
+	locker, err := s.As("root") // not the server's own connection, which Kill closes first
+	must(t, err)
+	defer locker.Close()
+	must(t, locker.Each("BEGIN; DELETE FROM d.b", nil)) // the events write to a, and then wait for this row lock
 	other, err := s.As("root")
 	must(t, err)
 	defer other.Close()
 	go other.Each("BINLOG '"+base64.StdEncoding.EncodeToString(events)+"'", nil)
-	testenv.Await(t, "the second table", func() bool { return strings.Contains(query(t, s.Conn, "SHOW PROCESSLIST"), "Waiting for table") })
+	testenv.Await(t, "the row lock wait", func() bool { return len(s.Query("SELECT 1 FROM information_schema.innodb_lock_waits")) > 0 })
 	s.Kill()
 	s.start()
+	if rows := s.Query("SELECT n FROM d.a"); len(rows) != 2 {
+		t.Fatalf("the MyISAM table has %d rows, want 2", len(rows))
+	}
 	wantRefusal(t, "a crash has interrupted a statement", s.restoring("--until", "end")...)
 }
 
