@@ -197,7 +197,7 @@ func (c client) must(statements string) {
 func (c client) answer(query string) string {
 	rows := sqltest.Run(c.Session, query)
 	warnings := sqltest.Run(c.Session, "SHOW WARNINGS") + sqltest.Run(c.Session, "SELECT @@warning_count")
-	// Unsorted groups come in arrival order until they are spilled, and batches begin to spill at another group than rows do.
+	// Unsorted groups come in arrival order until they spill, and the batch and row paths begin to spill at different groups.
 	if strings.HasSuffix(query, "ORDER BY NULL") && strings.Contains(sqltest.Run(c.Session, "SELECT @@sort_buffer_size"), smallSortBuffer) {
 		rows = strings.Join(slices.Sorted(strings.Lines(rows)), "")
 	}

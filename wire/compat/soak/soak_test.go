@@ -209,8 +209,8 @@ var alarming = regexp.MustCompile(`(?m)^.*(BUG: |FATAL: |panic|fatal error|diffe
 // copy, as the manual says.
 var interruptedDDL = regexp.MustCompile(`while it was the leader, it changed .*, and the change was not committed`)
 
-// searchLog reports the alarming lines that a node has logged since the last call. It only logs halts after
-// interrupted DDL.
+// searchLog reports the alarming lines that a node has logged since the last call. A halt after interrupted DDL
+// is logged, but does not fail the test.
 func (s *soak) searchLog(n *mysqlcluster.Node) {
 	text, read := n.Log(), &s.logRead[n.Number-1]
 	reports := 0
