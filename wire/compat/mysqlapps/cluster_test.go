@@ -26,6 +26,7 @@ func TestReplicasStayEqual(t *testing.T) {
 			if s.readOnly {
 				continue
 			}
+			conn.Within(mysqlcluster.Patience)
 			_, err := mysqlcluster.Text(conn, l.follow(s.String()))
 			if all++; err == nil {
 				succeeded++
@@ -36,6 +37,7 @@ func TestReplicasStayEqual(t *testing.T) {
 		if err := c.CheckReplicas(settled); err != nil {
 			t.Fatalf("seed %d: %v", seed, err)
 		}
+		conn.Within(mysqlcluster.Patience)
 		conn.Each("SET foreign_key_checks = 0; DROP DATABASE "+database, nil) // files from INTO OUTFILE make this fail, but only after the tables are dropped
 		conn.Each("DROP DATABASE IF EXISTS "+l.database(true), nil)
 		conn.Close()

@@ -221,6 +221,7 @@ func TestSpreadReplicaOfMySQL8(t *testing.T) {
 	awaitBalance(t, c)
 	var settled Status
 	for round := range 3 {
+		source.Within(Patience) // the deadline of the last query may have passed while the cluster settled
 		source.Must("SET binlog_row_value_options = PARTIAL_JSON; XA START 'x'; INSERT own.trail VALUES (-1); INSERT tenant_1.trail VALUES (-1); XA END 'x'; XA PREPARE 'x'")
 		for i := range 45 {
 			source.Must("USE %s; SET binlog_transaction_compression = %d; BEGIN; INSERT trail VALUES (%d); UPDATE tenant_0.list SET j = JSON_SET(j, '$[999]', %[3]d); COMMIT", databases[i%3], i%2, i)
