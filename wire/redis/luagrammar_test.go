@@ -27,6 +27,10 @@ end
 local function out(...) local parts = {} for i = 1, select("#", ...) do parts[i] = show((select(i, ...)), 0) end log[#log + 1] = table.concat(parts, " ") end
 local function cut(v) return type(v) == "string" and v:sub(1, 40) or v end
 local function flat(v) return type(v) == "table" and "table" or v end -- packing a table that contains itself can take hours
+local function json(v) -- Redis's cjson can drop a key that exceeds 32 bits
+  if type(v) == "table" then for key in pairs(v) do if type(key) == "number" and key >= 2^31 then return "table" end end end
+  return v
+end
 local function text(v) return (type(v) == "table" or type(v) == "function") and type(v) or v ~= v and "nan" or tostring(v) end
 local function join(...) return (table.concat(...):gsub("%-nan", "nan")) end -- the sign depends on the order of operands in C
 local function trim(ok, ...) if ok then return ok, ... end return ok, (...) end -- Redis adds a nil after an error that is a table
@@ -211,7 +215,7 @@ func (g *luaGrammar) text(leaf bool) string {
 	return g.one("$s .. $s", "$s .. text($n) .. $s", "$S .. $i .. $S .. #$T", "($s .. $s) .. ($i .. $s)", "text($a)", "type($a)", "string.sub($s, $i)", "($s):sub($i, $i)", "$S:upper()",
 		"string.lower($s)", "$S:reverse()", "string.rep($s, $i % 4)", "string.char(65 + $i, 97)", "$d", "$d", "(string.gsub($s, $p, $s .. '!'))", `($S:gsub($p, "<%0|%1>", $i))`,
 		"(string.gsub($s, $p, $T))", "(string.gsub($s, $p, text))", "(string.match($s, $p) or $S)", "join($t, $s)", "join($T, ',', $i, $i)", "($c and $s or id($s))",
-		"bit.tohex($n)", "cjson.encode({$n, $s, {k = $c}})", "redis.sha1hex($s)")
+		"bit.tohex($n)", "cjson.encode({json($n), json($s), {k = json($c)}})", "redis.sha1hex($s)")
 }
 
 func (g *luaGrammar) condition() string {
@@ -241,7 +245,7 @@ func (g *luaGrammar) results() string {
 	}
 	return g.one("$F($l)", "$F()", "id($l)", "unpack($T, 1, math.min(#$T, 20))", "unpack($T, $i, 5)", "pcall($f, $l)", "string.find($s, $p, $i)", "string.match($s, $p)",
 		"$S:find($s, 1, true)", "string.byte($s, $i, $i)", "math.modf($n)", "table.remove($T)", "select(-1, $l)", "xpcall($f, text)", "cmsgpack.unpack(cmsgpack.pack(flat($n), flat($s), {flat($n), flat($c)}))",
-		"cjson.decode(cjson.encode({$n, $s}))", `struct.unpack(">i3<Hd", struct.pack(">i3<Hd", $i, $i, $n))`)
+		"cjson.decode(cjson.encode({json($n), json($s)}))", `struct.unpack(">i3<Hd", struct.pack(">i3<Hd", $i, $i, $n))`)
 }
 
 func (g *luaGrammar) pattern() string {
