@@ -27,10 +27,12 @@ end
 local function out(...) local parts = {} for i = 1, select("#", ...) do parts[i] = show((select(i, ...)), 0) end log[#log + 1] = table.concat(parts, " ") end
 local function cut(v) return type(v) == "string" and v:sub(1, 40) or v end
 local function flat(v) return type(v) == "table" and "table" or v end -- packing a table that contains itself can take hours
-local function json(v) -- Redis's cjson can drop a key that exceeds 32 bits
-  if type(v) == "table" then for key in pairs(v) do if type(key) == "number" and key >= 2^31 then return "table" end end end
-  return v
+local function hasLargeKey(v, seen)
+  if type(v) ~= "table" or seen[v] then return false end
+  seen[v] = true
+  for key, item in pairs(v) do if type(key) == "number" and key >= 2^31 or hasLargeKey(item, seen) then return true end end
 end
+local function json(v) return hasLargeKey(v, {}) and "table" or v end -- Redis's cjson can drop a key of 2^31 or more
 local function text(v) return (type(v) == "table" or type(v) == "function") and type(v) or v ~= v and "nan" or tostring(v) end
 local function join(...) return (table.concat(...):gsub("%-nan", "nan")) end -- the sign depends on the order of operands in C
 local function trim(ok, ...) if ok then return ok, ... end return ok, (...) end -- Redis adds a nil after an error that is a table

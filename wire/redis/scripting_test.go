@@ -67,6 +67,18 @@ func TestScriptLimits(t *testing.T) {
 	}
 }
 
+// TestJSONKeepsLargeKeys checks a table that Redis encodes as an array, without its large key.
+func TestJSONKeepsLargeKeys(t *testing.T) {
+	const script = `local t = cjson.decode(cjson.encode({[tonumber(ARGV[1])] = "large", [2] = "small"}))
+		return t[ARGV[1]] .. " " .. t["2"]`
+	c := newRig(t).dial()
+	for _, key := range []string{"2147483648", "1700000000000"} {
+		if reply := c.call("eval", script, "0", key); reply != "$11\r\nlarge small\r\n" {
+			t.Errorf("key %s: %q", key, reply)
+		}
+	}
+}
+
 // TestDeletedLibraryIsFreed checks that INFO counts a library's memory until the library is deleted.
 func TestDeletedLibraryIsFreed(t *testing.T) {
 	r := newRig(t)

@@ -37,9 +37,13 @@ func TestReplicasStayEqual(t *testing.T) {
 		if err := c.CheckReplicas(settled); err != nil {
 			t.Fatalf("seed %d: %v", seed, err)
 		}
-		conn.Within(mysqlcluster.Patience)
-		conn.Each("SET foreign_key_checks = 0; DROP DATABASE "+database, nil) // files from INTO OUTFILE make this fail, but only after the tables are dropped
-		conn.Each("DROP DATABASE IF EXISTS "+l.database(true), nil)
+		// Files from INTO OUTFILE make DROP DATABASE fail, but only after it has dropped the tables.
+		for _, name := range []string{database, l.database(true)} {
+			conn.Within(mysqlcluster.Patience)
+			if err := conn.Each("SET foreign_key_checks = 0; DROP DATABASE IF EXISTS "+name, nil); err != nil && mysqlcluster.ErrorCode(err) == 0 {
+				t.Fatalf("seed %d: dropping %s: %v", seed, name, err)
+			}
+		}
 		conn.Close()
 	}
 	if t.Logf("%d of %d changes succeeded", succeeded, all); 2*succeeded < all {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -27,6 +28,7 @@ type node struct {
 	program program
 	port    string
 	options []string
+	killed  atomic.Bool
 }
 
 func start(t *testing.T, p program, id int, options ...string) *node {
@@ -43,9 +45,16 @@ func startIn(t *testing.T, p program, dir string, id int, options ...string) *no
 	return n
 }
 
+// Kill kills the server, and records that its clients may lose their connections.
+func (n *node) Kill() {
+	n.killed.Store(true)
+	n.Server.Kill()
+}
+
 // resume starts the server again after Stop or Kill.
 func (n *node) resume() {
 	n.t.Helper()
+	n.killed.Store(false)
 	n.Server = n.program(n.t, n.Dir, n.options...)
 }
 

@@ -182,15 +182,16 @@ func write(t *testing.T, master *node, seed uint64, steps int, m mix, meanwhile 
 			defer c.Close()
 			r := rand.New(rand.NewPCG(seed, uint64(writer)))
 			for step, text := 0, "USE w; SET sql_mode=''"; step < steps; step, text = step+1, nextStatements(r, writer, m, loadFile) {
-				var refused *mysqld.Error
 				c.Within(hangLimit)
-				switch err := c.Each(text, nil); {
-				case errors.As(err, &refused) && slices.Contains(conflicts, refused.Code):
-					c.Each("ROLLBACK", nil)
-				case refused != nil || errors.Is(err, os.ErrDeadlineExceeded) || err != nil && meanwhile == nil:
-					t.Errorf("%v\n%.300s", err, text)
-					return
-				case err != nil: // the master was killed
+				err := c.Each(text, nil)
+				if refused, ok := errors.AsType[*mysqld.Error](err); ok && slices.Contains(conflicts, refused.Code) {
+					text = "ROLLBACK"
+					err = c.Each(text, nil)
+				}
+				if err != nil {
+					if _, refused := errors.AsType[*mysqld.Error](err); refused || !master.killed.Load() {
+						t.Errorf("%v\n%.300s", err, text)
+					}
 					return
 				}
 				taken.Add(1)
