@@ -8,6 +8,7 @@
 //   - TestMoreTablesThanDescriptors: idle table files are closed.
 //   - TestStress: DDL, DML, GRANT, FLUSH and KILL from many connections against a race build. Afterwards
 //     keys, foreign keys and sums must hold, even after a restart.
+//   - TestKillSparesNewConnections: no login fails while other connections are killed or closed.
 //
 // The gate runs small versions of these tests. PANDA_TEST=long runs requests of 16 MB, asserts their processor time,
 // and runs the stress test for ten minutes. Only that tier uses a race build; the gate has TestStressAtFullSpeed.

@@ -1,8 +1,10 @@
 package overload
 
 import (
+	"errors"
 	"fmt"
 	"math/rand/v2"
+	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -13,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/pandabeardb/panda/internal/invariant"
 	"github.com/pandabeardb/panda/internal/testenv"
 	"github.com/pandabeardb/panda/wire/compat/mysqld"
 )
@@ -27,6 +30,7 @@ const (
 type stress struct {
 	t           *testing.T
 	server      *mysqld.Server
+	raceBuild   bool
 	connections [stressWorkers]atomic.Int64 // the workers' connection IDs, for KILL
 	ledger      sync.Map                    // maps the ID of each answered INSERT to whether it succeeded
 	findings    sync.Map                    // the findings already reported, by kind
@@ -38,18 +42,18 @@ type stress struct {
 func TestStress(t *testing.T) {
 	testenv.LongOnly(t)
 	t.Setenv("PANDA_TEST_BINARY", testenv.RaceBinary(t))
-	runStress(t, testenv.Scale(0, 600))
+	runStress(t, testenv.Scale(0, 600), true)
 }
 
 // TestStressAtFullSpeed uses the ordinary build, which runs many more operations than a race build can.
 func TestStressAtFullSpeed(t *testing.T) {
-	runStress(t, testenv.Scale(0, 120))
+	runStress(t, testenv.Scale(0, 120), invariant.On)
 }
 
 // runStress runs a fixed number of operations, and then more until the given number of seconds have passed.
-func runStress(t *testing.T, seconds int) {
+func runStress(t *testing.T, seconds int, raceBuild bool) {
 	seed, dir := testenv.Seed(t), t.TempDir()
-	s := &stress{t: t, answers: map[int]int{}, server: mysqld.StartPanda(t, dir, "--innodb-open-files=4")}
+	s := &stress{t: t, raceBuild: raceBuild, answers: map[int]int{}, server: mysqld.StartPanda(t, dir, "--innodb-open-files=4")}
 	s.server.Must("%s; INSERT INTO account VALUES %s", stressSchema, numbered(stressRows, "(#, 0)", ","))
 
 	end := time.Now().Add(time.Duration(seconds) * time.Second)
@@ -111,6 +115,17 @@ func (s *stress) breakStalls(done <-chan struct{}, random *rand.Rand) {
 		}
 		last = now
 	}
+}
+
+// login connects as a user. Only in a race build does it retry a lost connection: there, netpoll finds a connection by
+// its descriptor, so the hangup of a closed socket can reach a new connection with the same descriptor.
+// TestKillSparesNewConnections checks that the ordinary build loses no login.
+func (s *stress) login(user string) (*mysqld.Conn, error) {
+	conn, err := s.server.As(user)
+	for retries := 0; s.raceBuild && codeOf(err) < 0 && !errors.Is(err, os.ErrDeadlineExceeded) && retries < 2; retries++ {
+		conn, err = s.server.As(user)
+	}
+	return conn, err
 }
 
 // report fails the test, once for each kind of finding.
@@ -187,7 +202,7 @@ type worker struct {
 // connect makes sure that the worker has a connection. It returns false if the server is gone.
 func (w *worker) connect() bool {
 	for tries := 0; w.conn == nil; tries++ {
-		conn, err := w.server.As("root")
+		conn, err := w.login("root")
 		if err != nil || tries == 10 {
 			w.report("connect", "cannot connect: %v", err)
 			return false
@@ -270,7 +285,7 @@ func (w *worker) run(statement string) (rows [][][]byte, code int) {
 // visitAsGuest checks two privileges of an account. One is never revoked, and must always work. The other is never
 // granted, and must never work.
 func (w *worker) visitAsGuest() {
-	conn, err := w.server.As("guest")
+	conn, err := w.login("guest")
 	if err != nil {
 		w.report("guest", "the guest cannot log in: %v", err)
 		return
