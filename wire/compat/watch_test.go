@@ -46,13 +46,23 @@ func watchTranscript(t *testing.T, v version) {
 	if *rewrite {
 		p = oracle(t, v)
 	}
-	w := openWatch(t, start(t, p, "-t", "1"), list[0].input)
-	for _, e := range list[1:] {
-		got := w.exchange(e)
-		if !*rewrite && !slices.Equal(got, e.lines) {
-			t.Errorf("%s\n%s %s\nwas reported as\n%s\nwanted\n%s", name, e.sign, e.input, strings.Join(got, "\n"), strings.Join(e.lines, "\n"))
+	// A background sweep can remove a flushed or expired item just before the get that should report it. The transcript
+	// then starts again on a new server.
+	swept := strings.NewReplacer("status=flushed", "status=not_found", "status=expired", "status=not_found")
+	equalIfSwept := func(a, b string) bool { return swept.Replace(a) == swept.Replace(b) }
+	for retries, again := 2, true; again; retries-- {
+		w := openWatch(t, start(t, p, "-t", "1"), list[0].input)
+		again = false
+		for _, e := range list[1:] {
+			got := w.exchange(e)
+			if *rewrite || slices.Equal(got, e.lines) {
+				e.lines = got
+			} else if again = retries > 0 && slices.EqualFunc(got, e.lines, equalIfSwept); again {
+				break
+			} else {
+				t.Errorf("%s\n%s %s\nwas reported as\n%s\nwanted\n%s", name, e.sign, e.input, strings.Join(got, "\n"), strings.Join(e.lines, "\n"))
+			}
 		}
-		e.lines = got
 	}
 	if *rewrite {
 		writeWatched(t, name, list)
