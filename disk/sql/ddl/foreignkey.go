@@ -3,6 +3,7 @@ package ddl
 import (
 	"bytes"
 	"fmt"
+	"reflect"
 	"slices"
 	"strings"
 
@@ -74,14 +75,33 @@ func (r *ForeignKeyValidator) ValidateNew(d *Builder, name string) error {
 // can exist after foreign_key_checks = 0. If one of them could not be enforced, ValidateAsParent returns the error
 // `refusal`.
 func (r *ForeignKeyValidator) ValidateAsParent(t *disk.Table, refusal error) error {
-	all, err := r.ReferencedBy(t)
-	for _, by := range all {
-		child, err := r.Find(by.Schema, by.Table)
-		if err != nil {
-			return err
-		}
-		if child != nil && !r.CanReference(child, t, &by.Key) {
+	return r.validateChildren(t, func(child *disk.Table, key *disk.ForeignKey) error {
+		if !r.CanReference(child, t, key) {
 			return refusal
+		}
+		return nil
+	})
+}
+
+// validateChildren calls validate for each foreign key of another table that refers to parent.
+//
+// Find may wait for a lock, so a listed key can be gone by the time its table is opened. The name may even belong to
+// another table by then, because a session uses one name for the copies of all its ALTER TABLE statements. A refusal
+// therefore counts only if the key still exists; otherwise the validation starts again with the current keys.
+func (r *ForeignKeyValidator) validateChildren(parent *disk.Table, validate func(child *disk.Table, key *disk.ForeignKey) error) error {
+	pending, err := r.ReferencedBy(parent)
+	for err == nil && len(pending) > 0 {
+		by := pending[0]
+		pending = pending[1:]
+		var child *disk.Table
+		if child, err = r.Find(by.Schema, by.Table); child == nil {
+			continue
+		}
+		if refusal := validate(child, &by.Key); refusal != nil {
+			pending, err = r.ReferencedBy(parent)
+			if slices.ContainsFunc(pending, func(now *disk.ForeignKeyError) bool { return reflect.DeepEqual(now, by) }) {
+				return refusal
+			}
 		}
 	}
 	return err
@@ -117,23 +137,19 @@ func (r *ForeignKeyValidator) ValidateExisting(d *Builder, old *disk.Table, copi
 			return brokenForeignKeyError(d, old, key.Columns, copied)
 		}
 	}
-	all, err := r.ReferencedBy(old)
-	for _, by := range all {
-		if !innodb {
-			if r.ChecksEnabled {
-				return errno.New(errno.RowIsReferenced)
-			}
-			continue
+	if !innodb {
+		all, err := r.ReferencedBy(old)
+		if len(all) > 0 && r.ChecksEnabled {
+			return errno.New(errno.RowIsReferenced)
 		}
-		child, err := r.Find(by.Schema, by.Table)
-		if err != nil {
-			return err
-		}
-		if child != nil && !r.stillReferences(child, &d.Table, &by.Key) {
-			return brokenForeignKeyError(d, old, by.Key.References, copied)
-		}
+		return err
 	}
-	return err
+	return r.validateChildren(old, func(child *disk.Table, key *disk.ForeignKey) error {
+		if !r.stillReferences(child, &d.Table, key) {
+			return brokenForeignKeyError(d, old, key.References, copied)
+		}
+		return nil
+	})
 }
 
 // stillReferences is CanReference for an existing foreign key. Without foreign_key_checks the character sets may

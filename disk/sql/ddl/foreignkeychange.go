@@ -130,7 +130,7 @@ func (r *ForeignKeyValidator) validateTracked(d *Builder, old *disk.Table) error
 	if err != nil {
 		return err
 	}
-	if d.Table.Kind() != disk.InnoDB && len(d.Details.ForeignKeys) > 0 {
+	if d.Table.Kind() != disk.InnoDB && len(d.Details.ForeignKeys)+len(incoming) > 0 {
 		return errno.New(errno.FkCannotChangeEngine)
 	}
 	for _, key := range d.Details.ForeignKeys[d.newForeignKeys:] {
@@ -148,12 +148,7 @@ func (r *ForeignKeyValidator) validateTracked(d *Builder, old *disk.Table) error
 			return err
 		}
 	}
-	for _, by := range incoming {
-		if err := r.ValidateChild(d, old, by); err != nil {
-			return err
-		}
-	}
-	return nil
+	return r.validateChildren(old, func(child *disk.Table, key *disk.ForeignKey) error { return r.validateIncoming(d, old, child, *key) })
 }
 
 // ValidateChild checks an altered table against the foreign key of another table, by the rules of MySQL 8.4.
