@@ -46,10 +46,11 @@ func watchTranscript(t *testing.T, v version) {
 	if *rewrite {
 		p = oracle(t, v)
 	}
-	// A background sweep can remove a flushed or expired item just before the get that should report it. The transcript
-	// then starts again on a new server.
-	swept := strings.NewReplacer("status=flushed", "status=not_found", "status=expired", "status=not_found")
-	equalIfSwept := func(a, b string) bool { return swept.Replace(a) == swept.Replace(b) }
+	// flush_all ends the connection's turn, so the background sweep can remove the flushed items before the next get. The
+	// transcript then starts again on a new server.
+	equalIfSwept := func(got, want string) bool {
+		return got == want || got == strings.Replace(want, "status=flushed", "status=not_found", 1)
+	}
 	for retries, again := 2, true; again; retries-- {
 		w := openWatch(t, start(t, p, "-t", "1"), list[0].input)
 		again = false
@@ -58,6 +59,7 @@ func watchTranscript(t *testing.T, v version) {
 			if *rewrite || slices.Equal(got, e.lines) {
 				e.lines = got
 			} else if again = retries > 0 && slices.EqualFunc(got, e.lines, equalIfSwept); again {
+				t.Log("the sweep removed flushed items first; starting again")
 				break
 			} else {
 				t.Errorf("%s\n%s %s\nwas reported as\n%s\nwanted\n%s", name, e.sign, e.input, strings.Join(got, "\n"), strings.Join(e.lines, "\n"))

@@ -40,7 +40,7 @@ func TestReplicasStayEqual(t *testing.T) {
 		// Files from INTO OUTFILE make DROP DATABASE fail, but only after it has dropped the tables.
 		for _, name := range []string{database, l.database(true)} {
 			conn.Within(mysqlcluster.Patience)
-			if err := conn.Each("SET foreign_key_checks = 0; DROP DATABASE IF EXISTS "+name, nil); err != nil && mysqlcluster.ErrorCode(err) == 0 {
+			if err := conn.Each("SET foreign_key_checks = 0; DROP DATABASE IF EXISTS "+name, nil); err != nil && mysqlcluster.ErrorCode(err) != 1010 {
 				t.Fatalf("seed %d: dropping %s: %v", seed, name, err)
 			}
 		}

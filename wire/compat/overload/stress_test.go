@@ -123,6 +123,7 @@ func (s *stress) breakStalls(done <-chan struct{}, random *rand.Rand) {
 func (s *stress) login(user string) (*mysqld.Conn, error) {
 	conn, err := s.server.As(user)
 	for retries := 0; s.raceBuild && codeOf(err) < 0 && !errors.Is(err, os.ErrDeadlineExceeded) && retries < 2; retries++ {
+		s.t.Logf("retrying a login: %v", err)
 		conn, err = s.server.As(user)
 	}
 	return conn, err
