@@ -10,6 +10,7 @@
 //     keys, foreign keys and sums must hold, even after a restart.
 //   - TestKillSparesNewConnections: no login fails while other connections are killed or closed.
 //
-// The gate runs small versions of these tests. PANDA_TEST=long runs requests of 16 MB, asserts their processor time,
-// and runs the stress test for ten minutes. Only that tier uses a race build; the gate has TestStressAtFullSpeed.
+// The gate runs small versions of most tests. PANDA_TEST=long runs requests of 16 MB, asserts their processor time,
+// runs the stress test for ten minutes, and adds TestKillSparesNewConnections. Only that tier uses a race build; the
+// gate has TestStressAtFullSpeed.
 package overload
