@@ -34,8 +34,7 @@ type alterPlan struct {
 	name         string // the table name in p.definition
 	copyName     string // name of the intermediate table, if one is needed
 
-	outgoing []disk.ForeignKey       // the keys of the old definition
-	incoming []*disk.ForeignKeyError // the keys of other tables that the definition was validated against
+	outgoing []disk.ForeignKey // the keys of the old definition
 }
 
 // An alterMethod is one way to give a table its new definition: in place, by partition or by copy.
@@ -128,23 +127,30 @@ func (p *alterPlan) define() error {
 	if err != nil || p.temporary || details == nil {
 		return err
 	}
-	if p.incoming, err = s.referencingKeys(p.source); err != nil {
+	if err = p.lockParents(d.Details.ForeignKeys); err == nil && len(p.outgoing) > 0 {
+		details, err = p.source.Rows.(disk.Describer).Details()
+		if err == nil && !reflect.DeepEqual(details.ForeignKeys, p.outgoing) { // a parent was renamed during the wait
+			return p.define()
+		}
+	}
+	if err != nil {
 		return err
 	}
 	return s.validateAlteredKeys(d, p.source.Table, p.copyName)
 }
 
 // lockForSwap takes the exclusive lock. Until then, other tables can get foreign keys to the old definition.
-func (p *alterPlan) lockForSwap() error {
+func (p *alterPlan) lockForSwap() (err error) {
 	s, old := p.session, p.source
-	if err := s.acquireMDL(old.Schema, old.Name, old.Name, mdl.Exclusive); err != nil || !s.evalSession.Personality.TracksForeignKeys() {
-		return err
+	keys := s.foreignKeyCatalog(old.Table)
+	if keys != nil && !keys.LocksChildren { // a parent must not lose the index of a dropped key before this statement is logged
+		err = p.lockParents(p.outgoing)
 	}
-	incoming, err := s.referencingKeys(old)
-	for _, by := range incoming {
-		if err == nil && !disk.IsAlterCopy(by.Table) && !slices.ContainsFunc(p.incoming, func(known *disk.ForeignKeyError) bool { return reflect.DeepEqual(known, by) }) {
-			err = s.foreignKeyCatalog(old.Table).ValidateChild(p.definition, old.Table, by)
-		}
+	if err == nil {
+		err = s.acquireMDL(old.Schema, old.Name, old.Name, mdl.Exclusive)
+	}
+	if err == nil && keys != nil {
+		err = keys.RevalidateChildren(p.definition, old.Table, p.copyName)
 	}
 	return err
 }

@@ -80,6 +80,22 @@ func (p *alterPlan) lockRelationships() error {
 	return err
 }
 
+// lockParents locks the parents of some keys, so that they cannot be renamed, dropped or replaced until the statement
+// ends. It ignores a deadlock: the parent's holder then waits for this session, and cannot change the parent either.
+func (p *alterPlan) lockParents(keys []disk.ForeignKey) error {
+	locks := &p.session.locks
+	for _, k := range keys {
+		key := k.Schema + "." + k.Table
+		if k.Schema == p.source.Schema && k.Table == p.source.Name || locks.lockedTables.Needs(key) {
+			continue
+		}
+		if err := locks.acquireForStatement(key, mdl.SharedRead); err != nil && !mdl.IsDeadlock(err) {
+			return err
+		}
+	}
+	return nil
+}
+
 // lockChildrenOfRenamed excludes changes of the tables whose foreign keys refer to a column that is being renamed.
 func (p *alterPlan) lockChildrenOfRenamed() error {
 	renames := p.definition.Details.RenamedColumns

@@ -749,15 +749,39 @@ func (s schemaChange) foreignKeyCatalog(t *disk.Table) *ddl.ForeignKeyValidator 
 	if !ok || !isInnoDB(t) {
 		return nil
 	}
-	find := s.findPermanentTable
+	v := &ddl.ForeignKeyValidator{ForeignKeyCatalog: r, ChecksEnabled: s.variables.ForeignKeyChecks,
+		Find: innodbFinder(s.findPermanentTable), Peek: innodbFinder(s.peekTable)}
 	if s.locks.lockedTables != nil { // LOCK TABLES need not name the related tables, whose rows are not read
-		find = s.server.tables.Open
+		v.Find = v.Peek
 	}
+	// If ALTER TABLE of a parent locks the children, it can deadlock with ALTER TABLE of a child. Under 8.4,
+	// lockRelationships prevents that. A cluster keeps the locks, so that no DDL of a child enters the log while followers
+	// copy the parent.
+	tracks := s.evalSession.Personality.TracksForeignKeys()
+	v.LocksChildren = tracks || s.server.replica != nil
 	// Dumps, imports and masters may have older keys, which must still load.
-	unique := s.evalSession.Personality.TracksForeignKeys() && s.variables.ForeignKeyChecks && s.client.replicator == nil &&
-		s.variables.Text("restrict_fk_on_non_standard_key") == "ON"
-	return &ddl.ForeignKeyValidator{ForeignKeyCatalog: r, NeedsUniqueKey: unique, ChecksEnabled: s.variables.ForeignKeyChecks, Find: func(schema, name string) (*disk.Table, error) {
-		source, err := find(schema, name)
+	v.NeedsUniqueKey = tracks && v.ChecksEnabled && s.client.replicator == nil && s.variables.Text("restrict_fk_on_non_standard_key") == "ON"
+	return v
+}
+
+// peekTable opens a table without keeping a lock. A table that cannot be opened may be in the middle of a RENAME or
+// DROP, so peekTable then waits for its lock and tries again. A deadlock means that such a statement has not begun.
+func (s schemaChange) peekTable(schema, name string) (*planner.Source, error) {
+	if source, err := s.server.tables.Open(schema, name); err == nil {
+		return source, nil
+	}
+	var brief []string
+	if err := s.locks.manager.Acquire(&s.locks.owner, schema+"."+name, mdl.SharedRead, &brief); err != nil && !mdl.IsDeadlock(err) {
+		return nil, err
+	}
+	defer s.locks.manager.Release(&s.locks.owner, &brief)
+	return s.server.tables.Open(schema, name)
+}
+
+// innodbFinder restricts a function that opens tables and views to InnoDB's tables.
+func innodbFinder(open func(schema, name string) (*planner.Source, error)) ddl.TableFinder {
+	return func(schema, name string) (*disk.Table, error) {
+		source, err := open(schema, name)
 		if err != nil && errno.IsNoSuchTable(err) || err == nil && (source.View != nil || !isInnoDB(source.Table)) {
 			return nil, nil
 		}
@@ -765,7 +789,7 @@ func (s schemaChange) foreignKeyCatalog(t *disk.Table) *ddl.ForeignKeyValidator 
 			return nil, err
 		}
 		return source.Table, nil
-	}}
+	}
 }
 
 // lockForDrop is like lockExclusive, but also accepts a table whose data files cannot be read.

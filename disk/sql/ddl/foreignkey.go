@@ -22,12 +22,17 @@ type ForeignKeyCatalog interface {
 	HasForeignKey(schema, name string) (bool, error)
 }
 
+// A TableFinder returns the definition of an InnoDB table, or nil if there is no such table.
+type TableFinder func(schema, name string) (*disk.Table, error)
+
 // A ForeignKeyValidator checks definitions against foreign keys and the tables that they connect.
 type ForeignKeyValidator struct {
 	ForeignKeyCatalog
-	Find           func(schema, name string) (*disk.Table, error) // returns nil if InnoDB has no such table
-	ChecksEnabled  bool                                           // foreign_key_checks
-	NeedsUniqueKey bool                                           // restrict_fk_on_non_standard_key
+	Find           TableFinder // locks the definition, except under LOCK TABLES
+	Peek           TableFinder // keeps no lock, and waits for one only if the table cannot be opened
+	LocksChildren  bool        // whether ValidateExisting uses Find for the table's children, instead of Peek
+	ChecksEnabled  bool        // foreign_key_checks
+	NeedsUniqueKey bool        // restrict_fk_on_non_standard_key
 }
 
 // Handler error numbers, which appear in error messages.
@@ -75,7 +80,7 @@ func (r *ForeignKeyValidator) ValidateNew(d *Builder, name string) error {
 // can exist after foreign_key_checks = 0. If one of them could not be enforced, ValidateAsParent returns the error
 // `refusal`.
 func (r *ForeignKeyValidator) ValidateAsParent(t *disk.Table, refusal error) error {
-	return r.validateChildren(t, func(child *disk.Table, key *disk.ForeignKey) error {
+	return r.validateChildren(t, r.Find, func(child *disk.Table, key *disk.ForeignKey) error {
 		if !r.CanReference(child, t, key) {
 			return refusal
 		}
@@ -85,23 +90,30 @@ func (r *ForeignKeyValidator) ValidateAsParent(t *disk.Table, refusal error) err
 
 // validateChildren calls validate for each foreign key of another table that refers to parent.
 //
-// Find may wait for a lock, so a listed key can be gone by the time its table is opened. The name may even belong to
-// another table by then, because a session uses one name for the copies of all its ALTER TABLE statements. A refusal
-// therefore counts only if the key still exists; otherwise the validation starts again with the current keys.
-func (r *ForeignKeyValidator) validateChildren(parent *disk.Table, validate func(child *disk.Table, key *disk.ForeignKey) error) error {
+// A listed key can be gone by the time its table is opened, or its table can have a new name. The old name may even
+// belong to another table by then: on a single server, a session uses one name for the copies of all its ALTER TABLE
+// statements. After a refusal or a missing table, the validation therefore lists the keys again, and starts again
+// if that key is gone.
+func (r *ForeignKeyValidator) validateChildren(parent *disk.Table, find TableFinder, validate func(child *disk.Table, key *disk.ForeignKey) error) error {
 	pending, err := r.ReferencedBy(parent)
 	for err == nil && len(pending) > 0 {
 		by := pending[0]
 		pending = pending[1:]
 		var child *disk.Table
-		if child, err = r.Find(by.Schema, by.Table); child == nil {
-			continue
-		}
-		if refusal := validate(child, &by.Key); refusal != nil {
-			pending, err = r.ReferencedBy(parent)
-			if slices.ContainsFunc(pending, func(now *disk.ForeignKeyError) bool { return reflect.DeepEqual(now, by) }) {
-				return refusal
+		var refusal error
+		if child, err = find(by.Schema, by.Table); err != nil {
+			return err
+		} else if child != nil {
+			if refusal = validate(child, &by.Key); refusal == nil {
+				continue
 			}
+		}
+		var current []*disk.ForeignKeyError
+		current, err = r.ReferencedBy(parent)
+		if !slices.ContainsFunc(current, func(now *disk.ForeignKeyError) bool { return reflect.DeepEqual(now, by) }) {
+			pending = current
+		} else if refusal != nil {
+			return refusal
 		}
 	}
 	return err
@@ -118,10 +130,9 @@ func (r *ForeignKeyValidator) parent(t *disk.Table, key *disk.ForeignKey) (*disk
 // The parameter `copied` is the name of its temporary copy.
 func (r *ForeignKeyValidator) ValidateExisting(d *Builder, old *disk.Table, copied string) error {
 	if d.context.Personality.TracksForeignKeys() {
-		return r.validateTracked(d, old)
+		return r.validateTracked(d, old, copied)
 	}
-	innodb := d.Table.Kind() == disk.InnoDB
-	if !innodb && len(d.Details.ForeignKeys) > 0 {
+	if d.Table.Kind() != disk.InnoDB && len(d.Details.ForeignKeys) > 0 {
 		return errno.New(errno.RowIsReferenced)
 	}
 	if d.droppedUnknownForeignKey {
@@ -137,15 +148,47 @@ func (r *ForeignKeyValidator) ValidateExisting(d *Builder, old *disk.Table, copi
 			return brokenForeignKeyError(d, old, key.Columns, copied)
 		}
 	}
-	if !innodb {
-		all, err := r.ReferencedBy(old)
-		if len(all) > 0 && r.ChecksEnabled {
+	return r.validateAlteredParent(d, old, copied)
+}
+
+// RevalidateChildren checks an altered table again, because other tables can get foreign keys to it until it is locked
+// exclusively. It does not lock the children, because a wait would stall the table's users.
+func (r *ForeignKeyValidator) RevalidateChildren(d *Builder, old *disk.Table, copied string) error {
+	again := *r
+	again.ForeignKeyCatalog, again.LocksChildren = catalogWithoutCopies{r.ForeignKeyCatalog}, false
+	return again.validateAlteredParent(d, old, copied)
+}
+
+// A catalogWithoutCopies hides the foreign keys of the intermediate tables of ALTER TABLE.
+type catalogWithoutCopies struct{ ForeignKeyCatalog }
+
+func (c catalogWithoutCopies) ReferencedBy(t *disk.Table) ([]*disk.ForeignKeyError, error) {
+	keys, err := c.ForeignKeyCatalog.ReferencedBy(t)
+	return slices.DeleteFunc(keys, func(by *disk.ForeignKeyError) bool { return disk.IsAlterCopy(by.Table) }), err
+}
+
+// validateAlteredParent checks an altered table against the foreign keys of other tables.
+func (r *ForeignKeyValidator) validateAlteredParent(d *Builder, old *disk.Table, copied string) error {
+	tracked := d.context.Personality.TracksForeignKeys()
+	if d.Table.Kind() != disk.InnoDB {
+		keys, err := r.ReferencedBy(old)
+		switch {
+		case len(keys) > 0 && tracked:
+			return errno.New(errno.FkCannotChangeEngine)
+		case len(keys) > 0 && r.ChecksEnabled:
 			return errno.New(errno.RowIsReferenced)
 		}
 		return err
 	}
-	return r.validateChildren(old, func(child *disk.Table, key *disk.ForeignKey) error {
-		if !r.stillReferences(child, &d.Table, key) {
+	find := r.Peek
+	if r.LocksChildren {
+		find = r.Find
+	}
+	return r.validateChildren(old, find, func(child *disk.Table, key *disk.ForeignKey) error {
+		switch {
+		case tracked:
+			return r.validateIncoming(d, old, child, *key)
+		case !r.stillReferences(child, &d.Table, key):
 			return brokenForeignKeyError(d, old, key.References, copied)
 		}
 		return nil

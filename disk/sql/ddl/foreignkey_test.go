@@ -32,6 +32,9 @@ func TestOnlyExistingForeignKeysCauseARefusal(t *testing.T) {
 		if name == "locked" {
 			return nil, timeout
 		}
+		if name == "missing" {
+			return nil, nil
+		}
 		return &disk.Table{Name: name}, nil
 	}
 	for _, c := range []struct {
@@ -41,6 +44,8 @@ func TestOnlyExistingForeignKeysCauseARefusal(t *testing.T) {
 		{[]string{"valid", "broken"}, []string{"valid", "broken"}, refusal},
 		{[]string{"valid", "copy"}, []string{"valid"}, nil},
 		{[]string{"copy"}, []string{"broken"}, refusal},
+		{[]string{"missing"}, []string{"broken"}, refusal},
+		{[]string{"missing", "valid"}, []string{"missing", "valid"}, nil},
 		{[]string{"locked", "valid"}, nil, timeout},
 	} {
 		r := &ForeignKeyValidator{ForeignKeyCatalog: &changingCatalog{children: c.first, later: c.later}, Find: find}

@@ -125,12 +125,8 @@ func (r *ForeignKeyValidator) validateTrackedNew(d *Builder) error {
 }
 
 // validateTracked is ValidateExisting with the rules and errors of MySQL 8.4.
-func (r *ForeignKeyValidator) validateTracked(d *Builder, old *disk.Table) error {
-	incoming, err := r.ReferencedBy(old)
-	if err != nil {
-		return err
-	}
-	if d.Table.Kind() != disk.InnoDB && len(d.Details.ForeignKeys)+len(incoming) > 0 {
+func (r *ForeignKeyValidator) validateTracked(d *Builder, old *disk.Table, copied string) error {
+	if d.Table.Kind() != disk.InnoDB && len(d.Details.ForeignKeys) > 0 {
 		return errno.New(errno.FkCannotChangeEngine)
 	}
 	for _, key := range d.Details.ForeignKeys[d.newForeignKeys:] {
@@ -148,19 +144,7 @@ func (r *ForeignKeyValidator) validateTracked(d *Builder, old *disk.Table) error
 			return err
 		}
 	}
-	return r.validateChildren(old, func(child *disk.Table, key *disk.ForeignKey) error { return r.validateIncoming(d, old, child, *key) })
-}
-
-// ValidateChild checks an altered table against the foreign key of another table, by the rules of MySQL 8.4.
-func (r *ForeignKeyValidator) ValidateChild(d *Builder, old *disk.Table, by *disk.ForeignKeyError) error {
-	if d.Table.Kind() != disk.InnoDB {
-		return errno.New(errno.FkCannotChangeEngine)
-	}
-	child, err := r.Find(by.Schema, by.Table)
-	if child == nil {
-		return err
-	}
-	return r.validateIncoming(d, old, child, by.Key)
+	return r.validateAlteredParent(d, old, copied)
 }
 
 // validateIncoming checks a foreign key that refers to the altered table.
