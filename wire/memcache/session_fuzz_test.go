@@ -22,6 +22,8 @@ var fuzzSeeds = []string{
 	"touch a 10\r\ngat 10 a\r\ngats 0 a b\r\ndelete a\r\ndelete a 0 noreply\r\nflush_all 10\r\nflush_all noreply\r\n",
 	"stats\r\nstats settings\r\nstats detail on\r\nstats detail dump\r\nstats reset\r\nversion\r\nverbosity 1\r\ncache_memlimit 64\r\n",
 	"debugtime 10\r\ndebugtime p\r\ndebugtime r\r\nmisbehave\r\nwatch\r\nlru tune 50 50 1 1\r\nslabs reassign 1 1\r\nlru_crawler sleep 2000000\r\n",
+	"lru_crawler metadump all\r\n",
+	"lru_crawler mgdump 1,2\r\n",
 	"set a x 0 3\r\nabc\r\nset a 0 0 3\r\nabcd\r\nget\r\nfoo\r\n\r\n a\x00b\r\nGET / HTTP/1.1\r\n",
 	"set big 0 0 20000\r\n" + strings.Repeat("0123456789", 2000) + "\r\nget big big\r\nappend big 0 0 1\r\nx\r\n",
 	"get " + strings.Repeat("k ", 1100) + "\r\nget a " + strings.Repeat("k", 251) + "\r\n",
@@ -199,12 +201,17 @@ func FuzzDispatcher(f *testing.F) {
 		s := r.server.OpenAs(ProtocolASCII, 0, wire.Peer{}).(*session)
 		defer s.Close(wire.ByPeer)
 		out := &wire.Out{NowMS: startMS}
-		n, next := s.Feed(append(line, '\n'), out)
+		rest, next := append(bytes.Clone(line), '\n'), wire.Yield
+		for turns := 0; next == wire.Yield && turns < 1000; turns++ { // a dump takes several turns
+			var n int
+			n, next = s.Feed(rest, out)
+			rest = rest[n:]
+		}
 		switch {
 		case next == wire.Close, next == wire.Park:
 			return
-		case next != wire.More || n != len(line)+1:
-			t.Fatalf("%d of %d bytes, next %d", n, len(line)+1, next)
+		case next != wire.More || len(rest) > 0:
+			t.Fatalf("%d of %d bytes are left, next %d", len(rest), len(line)+1, next)
 		}
 		switch s.state {
 		case stateBody:
