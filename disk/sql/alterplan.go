@@ -127,7 +127,7 @@ func (p *alterPlan) define() error {
 	if err != nil || p.temporary || details == nil {
 		return err
 	}
-	if err = p.lockParents(d.Details.ForeignKeys); err == nil && len(p.outgoing) > 0 {
+	if err = p.lockParents(); err == nil && len(p.outgoing) > 0 {
 		details, err = p.source.Rows.(disk.Describer).Details()
 		if err == nil && !reflect.DeepEqual(details.ForeignKeys, p.outgoing) { // a parent was renamed during the wait
 			return p.define()
@@ -140,16 +140,10 @@ func (p *alterPlan) define() error {
 }
 
 // lockForSwap takes the exclusive lock. Until then, other tables can get foreign keys to the old definition.
-func (p *alterPlan) lockForSwap() (err error) {
+func (p *alterPlan) lockForSwap() error {
 	s, old := p.session, p.source
-	keys := s.foreignKeyCatalog(old.Table)
-	if keys != nil && !keys.LocksChildren { // a parent must not lose the index of a dropped key before this statement is logged
-		err = p.lockParents(p.outgoing)
-	}
-	if err == nil {
-		err = s.acquireMDL(old.Schema, old.Name, old.Name, mdl.Exclusive)
-	}
-	if err == nil && keys != nil {
+	err := s.acquireMDL(old.Schema, old.Name, old.Name, mdl.Exclusive)
+	if keys := s.foreignKeyCatalog(old.Table); err == nil && keys != nil {
 		err = keys.RevalidateChildren(p.definition, old.Table, p.copyName)
 	}
 	return err

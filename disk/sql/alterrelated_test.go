@@ -117,3 +117,13 @@ func TestAlterOfLockedChildAvoidsDeadlock(t *testing.T) {
 		})
 	}
 }
+
+// A wait for the parent during the swap would block the child's readers and the parent's cascades.
+func TestForeignKeyIsDroppedWhileItsParentIsLocked(t *testing.T) {
+	inBothPersonalities(t, func(a, holder, _ *guest, _ bool) {
+		a.run("CREATE TABLE parent (id INT PRIMARY KEY)", "")
+		a.run("CREATE TABLE child (id INT PRIMARY KEY, CONSTRAINT fk FOREIGN KEY (id) REFERENCES parent (id) ON DELETE CASCADE)", "")
+		holder.run("LOCK TABLES parent WRITE", "")
+		a.run("ALTER TABLE child DROP FOREIGN KEY fk", "")
+	})
+}

@@ -80,11 +80,12 @@ func (p *alterPlan) lockRelationships() error {
 	return err
 }
 
-// lockParents locks the parents of some keys, so that they cannot be renamed, dropped or replaced until the statement
-// ends. It ignores a deadlock: the parent's holder then waits for this session, and cannot change the parent either.
-func (p *alterPlan) lockParents(keys []disk.ForeignKey) error {
+// lockParents locks the parents of the new definition, so that they cannot be renamed, dropped or replaced until the
+// statement ends. It ignores a deadlock, which an ALTER TABLE under LOCK TABLES would meet again at every retry. The
+// session that holds the parent's lock is then waiting for this one.
+func (p *alterPlan) lockParents() error {
 	locks := &p.session.locks
-	for _, k := range keys {
+	for _, k := range p.definition.Details.ForeignKeys {
 		key := k.Schema + "." + k.Table
 		if k.Schema == p.source.Schema && k.Table == p.source.Name || locks.lockedTables.Needs(key) {
 			continue

@@ -765,7 +765,7 @@ func (s schemaChange) foreignKeyCatalog(t *disk.Table) *ddl.ForeignKeyValidator 
 }
 
 // peekTable opens a table without keeping a lock. A table that cannot be opened may be in the middle of a RENAME or
-// DROP, so peekTable then waits for its lock and tries again. A deadlock means that such a statement has not begun.
+// DROP, so peekTable then waits for its lock and tries again. After a deadlock, it tries again without the lock.
 func (s schemaChange) peekTable(schema, name string) (*planner.Source, error) {
 	if source, err := s.server.tables.Open(schema, name); err == nil {
 		return source, nil
