@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/pandabeardb/panda/appliance/migration"
@@ -200,6 +201,18 @@ func TestMissingKeysDoNotLeadToAFlush(t *testing.T) {
 		code := new(redisImport).summarize(&p, nil, 0, &out, &out)
 		if printed := out.String(); code != want || !strings.Contains(printed, " 7 ") || strings.Contains(printed, "FLUSHALL") {
 			t.Errorf("exit code %d, and\n%s", code, printed)
+		}
+	}
+}
+
+func TestResetBeforeTheCopySuggestsTLS(t *testing.T) {
+	for _, syncing := range []bool{false, true} {
+		var p migration.Progress
+		p.Syncing.Store(syncing)
+		var out strings.Builder
+		code := new(redisImport).summarize(&p, fmt.Errorf("%w: %w", migration.ErrTarget, syscall.ECONNRESET), 0, &out, &out)
+		if code != 1 || strings.Contains(out.String(), "rediss://") == syncing {
+			t.Errorf("syncing %t: exit code %d, and\n%s", syncing, code, &out)
 		}
 	}
 }

@@ -179,7 +179,11 @@ func (r *redisImport) summarize(p *migration.Progress, err error, took time.Dura
 		fmt.Fprintln(stderr, "panda: import interrupted while loading the dump: the target has only some of the keys")
 		code = exitInterrupted
 	case err != nil:
-		fmt.Fprintf(stderr, "panda: import failed: %v\n", err)
+		hint := ""
+		if !p.Syncing.Load() {
+			hint = hangUp(err, "does the port use TLS? Then its URL must begin with rediss://")
+		}
+		fmt.Fprintf(stderr, "panda: import failed: %v%s\n", err, hint)
 		code = config.ExitFailure
 	}
 	isInconclusive := errors.Is(err, migration.ErrUncounted) || errors.Is(err, migration.ErrResharded) // a flush could erase a good copy
