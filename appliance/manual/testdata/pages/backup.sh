@@ -47,6 +47,7 @@ block '--mysql-datadir'
 fill '2026-05-01 14:29:07' "$moment"
 sql 'DELETE FROM shop.orders WHERE id > 10'
 run
+shows '^4000$' panda sql /var/tmp/before --format csv -e 'SELECT COUNT(*) FROM shop.orders'
 
 block 'orders_old'
 sql 'CREATE TABLE shop.orders_old (n INT)'

@@ -48,12 +48,13 @@ block 'CHANGE REPLICATION SOURCE'
 echo 'mysql.listen = ["*"]' >/etc/panda/panda.d/listen.toml
 systemctl restart panda
 sql 'DELETE FROM shop.orders WHERE id > 3000'
-source8 'GRANT REPLICATION_SLAVE_ADMIN ON *.* TO mover'
 fill "LOG_FILE='mysql-bin.000001', SOURCE_LOG_POS=1234" "$position"
 text | on db1 mysql
 await prints 3000 source8 'SELECT COUNT(*) FROM shop.orders'
 
 block 'RESET REPLICA ALL'
+sql 'GRANT REPLICATION_SLAVE_ADMIN ON *.* TO mover'
+await shows REPLICATION_SLAVE_ADMIN source8 'SHOW GRANTS FOR mover'
 panda import --verify --from mysql://mover@panda --from-auth-file <(echo mover:secret) --to mysql://mover@db1 --to-auth-file <(echo mover:secret)
 text | on db1 mysql
 source8 'DELETE FROM shop.orders WHERE id > 2000'

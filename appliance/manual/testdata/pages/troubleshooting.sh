@@ -4,7 +4,7 @@ install -d /var/lib/panda
 mount -t tmpfs -o size=200m tmpfs /var/lib/panda
 start_service 'mysql.version = "8.4"' 'mysql.binary_log = true'
 shop | panda sql
-sql 'CREATE TABLE shop.items (id INT PRIMARY KEY, orders INT, FOREIGN KEY (orders) REFERENCES shop.orders (id)); INSERT INTO shop.items VALUES (1, 1)'
+sql 'CREATE TABLE shop.items (id INT PRIMARY KEY, order_id INT, FOREIGN KEY (order_id) REFERENCES shop.orders (id)); INSERT INTO shop.items SELECT id, id FROM shop.orders; INSERT INTO shop.items VALUES (0, NULL)'
 sql 'CREATE TRIGGER shop.lowercase BEFORE INSERT ON shop.orders FOR EACH ROW SET NEW.note = LOWER(NEW.note)'
 
 # start_fails REGEXP checks the log of a start that fails.
@@ -73,7 +73,7 @@ for file in orders.ibd log.MYI; do
 done
 shows '^panda_mysql_damage_found_timestamp_seconds [1-9]' curl -s http://127.0.0.1:8088/metrics
 refused 'damaged' panda backup /backups/damaged
-prints 1 sql 'SELECT COUNT(*) FROM shop.items'
+prints 4097 sql 'SELECT COUNT(*) FROM shop.items'
 status=1 run
 expect '^shop.orders: DAMAGED'
 expect '^shop.log: DAMAGED'
@@ -96,6 +96,10 @@ prints 4096 sql 'SELECT COUNT(*) FROM shop.log'
 prints lowercase sql 'SELECT TRIGGER_NAME FROM information_schema.TRIGGERS'
 refused 'foreign key constraint fails' sql 'DELETE FROM shop.orders WHERE id = 1'
 panda backup /backups/repaired
+
+block 'LEFT JOIN'
+lost=$(sql 'SELECT 4096 - COUNT(*) FROM shop.orders')
+prints "$lost" grep -c . <(sql "$(text)")
 
 block 'panda inspect log'
 for key in first damaged-key last; do
