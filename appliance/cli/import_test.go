@@ -206,13 +206,15 @@ func TestMissingKeysDoNotLeadToAFlush(t *testing.T) {
 }
 
 func TestResetBeforeTheCopySuggestsTLS(t *testing.T) {
-	for _, syncing := range []bool{false, true} {
-		var p migration.Progress
-		p.Syncing.Store(syncing)
-		var out strings.Builder
-		code := new(redisImport).summarize(&p, fmt.Errorf("%w: %w", migration.ErrTarget, syscall.ECONNRESET), 0, &out, &out)
-		if code != 1 || strings.Contains(out.String(), "rediss://") == syncing {
-			t.Errorf("syncing %t: exit code %d, and\n%s", syncing, code, &out)
+	for _, cause := range []error{syscall.ECONNRESET, syscall.EPIPE} {
+		for _, syncing := range []bool{false, true} {
+			var p migration.Progress
+			p.Syncing.Store(syncing)
+			var out strings.Builder
+			code := new(redisImport).summarize(&p, fmt.Errorf("%w: %w", migration.ErrTarget, cause), 0, &out, &out)
+			if code != 1 || strings.Contains(out.String(), "rediss://") == syncing {
+				t.Errorf("syncing %t: exit code %d, and\n%s", syncing, code, &out)
+			}
 		}
 	}
 }

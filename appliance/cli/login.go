@@ -78,9 +78,9 @@ func (l *login) refused(said string) error {
 }
 
 // hangUp adds a hint to a connection-reset error, because a TLS server resets the connection when it receives plain
-// text.
+// text. A write after the reset fails with EPIPE.
 func hangUp(err error, hint string) string {
-	if errors.Is(err, syscall.ECONNRESET) {
+	if errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE) {
 		return " (" + hint + ")"
 	}
 	return ""
