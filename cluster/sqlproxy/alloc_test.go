@@ -23,11 +23,13 @@ func TestNoAllocations(t *testing.T) {
 		}
 		defer s.Close()
 		query := []byte("SELECT v FROM d.t WHERE id = 1")
-		return testing.AllocsPerRun(500, func() {
+		run := func() {
 			if err := s.Run(query, results.Discard{}); err != nil {
 				t.Fatal(err)
 			}
-		})
+		}
+		// The first background probe of the leader makes thousands of allocations, and can overlap two measurements.
+		return min(testing.AllocsPerRun(500, run), testing.AllocsPerRun(500, run), testing.AllocsPerRun(500, run))
 	}
 	direct := count(0, testReplica{testShard: c.shards[sql.HomeShard]}.Engine())
 	for _, node := range []route.NodeID{1, 2} {
