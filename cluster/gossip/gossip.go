@@ -134,10 +134,12 @@ func Open(c Config) (*Gossip, error) {
 	if m.AdvertisePort, err = strconv.Atoi(port); err != nil {
 		return nil, err
 	}
-	m.Transport = newTransport(&c)
+	t := newTransport(&c)
+	m.Transport = t
 	if g.list, err = memberlist.Create(m); err != nil {
 		return nil, err
 	}
+	t.start() // not earlier; see invariant 3
 	ctx, stop := context.WithCancel(context.Background())
 	g.stop = stop
 	g.joining.Go(func() { g.join(ctx) })
@@ -173,9 +175,11 @@ func (g *Gossip) missing() (list []string) {
 	return list
 }
 
-// Set gossips a new State of this node.
+// Set gossips this node's State. One goroutine calls it periodically. memberlist drops an update that races with a
+// refutation, so Set compares with the state that memberlist has, and the next call repeats such an update.
 func (g *Gossip) Set(s State) {
-	if old := g.state.Swap(&s); *old != s {
+	g.state.Store(&s)
+	if !bytes.Equal(g.list.LocalNode().Meta, s.encode()) {
 		if err := g.list.UpdateNode(leaveMax); err != nil {
 			g.config.Log.Debug("gossip: a state update is delayed", "error", err)
 		}

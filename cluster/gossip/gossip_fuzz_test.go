@@ -1,10 +1,6 @@
 package gossip
 
 import (
-	"bytes"
-	"context"
-	"errors"
-	"log/slog"
 	"net"
 	"sync/atomic"
 	"testing"
@@ -47,11 +43,7 @@ func (p *pretended) SetWriteDeadline(time.Time) error { return nil }
 // FuzzDatagrams checks that datagrams from a non-member get no reply and change nothing.
 func FuzzDatagrams(f *testing.F) {
 	p := &pretended{in: make(chan []byte), taken: make(chan struct{}), closed: make(chan struct{})}
-	g, err := Open(Config{
-		ID: 1, Cluster: "tests", Keys: [][]byte{bytes.Repeat([]byte{1}, 32)}, Address: "127.0.0.1:8", Packets: p, Streams: make(chan net.Conn),
-		Dial:  func(context.Context, string) (net.Conn, error) { return nil, errors.New("connection refused") },
-		Known: func() map[int]string { return nil }, OnChange: func(Peer) {}, Log: slog.New(slog.DiscardHandler),
-	})
+	g, err := Open(aloneConfig(1, p))
 	if err != nil {
 		f.Fatal(err)
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"sync"
 	"time"
 
 	"github.com/hashicorp/memberlist"
@@ -17,20 +18,22 @@ type transport struct {
 	packets chan *memberlist.Packet
 	streams chan net.Conn
 	stop    chan struct{}
-	done    chan struct{}
+	reading sync.WaitGroup
 }
 
 const readMax = 64 << 10 // the longest datagram
 
 func newTransport(c *Config) *transport {
-	t := &transport{config: c, packets: make(chan *memberlist.Packet), streams: make(chan net.Conn), stop: make(chan struct{}), done: make(chan struct{})}
-	go t.read()
+	return &transport{config: c, packets: make(chan *memberlist.Packet), streams: make(chan net.Conn), stop: make(chan struct{})}
+}
+
+// start begins to deliver incoming datagrams and streams.
+func (t *transport) start() {
+	t.reading.Go(t.read)
 	go t.accept()
-	return t
 }
 
 func (t *transport) read() {
-	defer close(t.done)
 	buf := make([]byte, readMax)
 	for {
 		n, from, err := t.config.Packets.ReadFrom(buf)
@@ -116,6 +119,6 @@ func (t *transport) DialTimeout(address string, timeout time.Duration) (net.Conn
 func (t *transport) Shutdown() error {
 	close(t.stop)
 	err := t.config.Packets.SetReadDeadline(time.Now()) // not closed: the socket may be reused for another cluster
-	<-t.done
+	t.reading.Wait()
 	return errors.Join(err, t.config.Packets.SetReadDeadline(time.Time{}))
 }
