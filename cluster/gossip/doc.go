@@ -17,8 +17,8 @@
 //  1. All datagrams and streams are encrypted with the first of the cluster's keys; any of the keys decrypts.
 //  2. A known node that is not alive is retried indefinitely. memberlist forgets dead nodes after 30 s, so a
 //     long partition would not heal without these retries.
-//  3. memberlist receives nothing until it has registered this node. Otherwise, gossip about the node's previous
-//     process can win that race; memberlist then considers the node dead, forgets it, and panics at the next update.
+//  3. memberlist receives nothing until it has registered this node. If gossip about the node's previous process
+//     arrived first, memberlist could consider the node dead, forget it, and panic at the next update.
 //
 // # Timing
 //

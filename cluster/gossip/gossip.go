@@ -197,7 +197,7 @@ func (g *Gossip) SetKeys(keys [][]byte) error {
 	if err := g.ring.UseKey(keys[0]); err != nil {
 		return err
 	}
-	for _, old := range g.ring.GetKeys() {
+	for _, old := range slices.Clone(g.ring.GetKeys()) { // RemoveKey shifts the ring's own slice
 		if !slices.ContainsFunc(keys, func(k []byte) bool { return bytes.Equal(k, old) }) {
 			if err := g.ring.RemoveKey(old); err != nil {
 				return err

@@ -8,6 +8,7 @@ import (
 	"net"
 	"os"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -62,8 +63,8 @@ func aloneConfig(id int, packets net.PacketConn) Config {
 	}
 }
 
-// with runs a function while a node gossips.
-func with(t *testing.T, c Config, use func(*Gossip)) {
+// withGossip runs a function while a node gossips.
+func withGossip(t *testing.T, c Config, use func(*Gossip)) {
 	g, err := Open(c)
 	if err != nil {
 		t.Fatal(err)
@@ -76,8 +77,8 @@ func with(t *testing.T, c Config, use func(*Gossip)) {
 	use(g)
 }
 
-// recordAnnouncements returns the datagrams with which a process of node 1 announces a new state.
-func recordAnnouncements(t *testing.T, s State) [][]byte {
+// recordAnnouncements returns the datagrams with which a process of node 1 announces a new, long state.
+func recordAnnouncements(t *testing.T, s State) (datagrams [][]byte) {
 	socket, streams := newTape(nil), make(chan net.Conn, 1)
 	node, peer := aloneConfig(1, socket), aloneConfig(2, newTape(nil))
 	peer.Address, peer.Streams = "127.0.0.1:9", streams
@@ -91,27 +92,25 @@ func recordAnnouncements(t *testing.T, s State) [][]byte {
 			return nil, ctx.Err()
 		}
 	}
-	var from int
-	with(t, peer, func(*Gossip) {
-		with(t, node, func(g *Gossip) {
+	withGossip(t, peer, func(*Gossip) {
+		withGossip(t, node, func(g *Gossip) {
 			testenv.Await(t, "the join", func() bool { return g.Peers()[2].Alive })
-			socket.mu.Lock()
-			from = len(socket.sent)
-			socket.mu.Unlock()
 			g.Set(s)
+			testenv.Await(t, "a datagram with the state", func() bool {
+				socket.mu.Lock()
+				defer socket.mu.Unlock()
+				// Datagrams are encrypted, so only their length shows what they contain.
+				datagrams = slices.DeleteFunc(slices.Clone(socket.sent), func(d []byte) bool { return len(d) < len(s.encode()) })
+				return len(datagrams) > 0
+			})
 		})
 	})
-	socket.mu.Lock()
-	defer socket.mu.Unlock()
-	if len(socket.sent) == from {
-		t.Fatal("the node sent no datagram")
-	}
-	return socket.sent[from:]
+	return datagrams
 }
 
 // Other nodes still gossip about a node's previous process while the next one starts.
 func TestRestartAmidGossipAboutItself(t *testing.T) {
-	stale := recordAnnouncements(t, State{Generation: 1})
+	stale := recordAnnouncements(t, State{Generation: 1, Host: strings.Repeat("h", 400)})
 	for range testenv.Scale(500, 50_000) {
 		c := aloneConfig(1, newTape(stale))
 		c.State.Generation = 2
@@ -120,7 +119,7 @@ func TestRestartAmidGossipAboutItself(t *testing.T) {
 				t.Errorf("the node took the state of generation %d as its own", p.State.Generation)
 			}
 		}
-		with(t, c, func(g *Gossip) {
+		withGossip(t, c, func(g *Gossip) {
 			if !slices.ContainsFunc(g.list.Members(), func(n *memberlist.Node) bool { return n.Name == "1" }) {
 				t.Error("the node considers itself dead")
 			}
@@ -132,12 +131,27 @@ func TestRestartAmidGossipAboutItself(t *testing.T) {
 }
 
 func TestSetRepeatsADroppedUpdate(t *testing.T) {
-	with(t, aloneConfig(1, newTape(nil)), func(g *Gossip) {
+	withGossip(t, aloneConfig(1, newTape(nil)), func(g *Gossip) {
 		s := State{Epoch: 7}
 		g.state.Store(&s) // this is all that remains of a Set whose update memberlist has dropped
 		g.Set(s)
 		if got := g.Peers()[1].State; got != s {
 			t.Errorf("the node gossips %+v", got)
+		}
+	})
+}
+
+func TestSetKeysRemovesAllOldKeys(t *testing.T) {
+	key := func(b byte) []byte { return bytes.Repeat([]byte{b}, 32) }
+	c := aloneConfig(1, newTape(nil))
+	c.Keys = [][]byte{key(1), key(2)}
+	withGossip(t, c, func(g *Gossip) {
+		want := [][]byte{key(3), key(4)}
+		if err := g.SetKeys(want); err != nil {
+			t.Fatal(err)
+		}
+		if got := g.ring.GetKeys(); !slices.EqualFunc(got, want, bytes.Equal) {
+			t.Errorf("the keys are %x", got)
 		}
 	})
 }
