@@ -66,6 +66,9 @@ func TestScriptsThroughCrashes(t *testing.T) {
 				})
 				if recovered && !isFor84(file) && newerJudges[prefix] == nil {
 					t.Run("MySQL", func(t *testing.T) {
+						if hasMismatchedForeignKey(t, original) {
+							t.Skip("after a restart, MySQL cannot open tables whose foreign key joins different collations")
+						}
 						// A scheduler that is only OFF drops the disabled events that lack ON COMPLETION PRESERVE.
 						expectSame(t, mysqld.Start(t, copied, "--skip-grant-tables=0", "--event-scheduler=DISABLED").Socket())
 					})
@@ -80,6 +83,18 @@ func TestScriptsThroughCrashes(t *testing.T) {
 			t.Run("end", crash)
 		})
 	}
+}
+
+// hasMismatchedForeignKey reports whether a foreign key joins columns of different collations. That happens while a
+// script converts related tables one after the other, with foreign_key_checks = 0.
+func hasMismatchedForeignKey(t *testing.T, o *observer) bool {
+	rows, err := o.rows(`SELECT 1 FROM information_schema.key_column_usage k
+		JOIN information_schema.columns c USING (table_schema, table_name, column_name)
+		JOIN information_schema.columns p ON p.table_schema = k.referenced_table_schema
+			AND p.table_name = k.referenced_table_name AND p.column_name = k.referenced_column_name
+		WHERE c.collation_name <> p.collation_name`)
+	must(t, err)
+	return len(rows) > 0
 }
 
 // copyLiveFiles returns a new directory with the files that a kill would leave. Background threads may be writing, so it
