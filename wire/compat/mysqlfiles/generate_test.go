@@ -182,6 +182,11 @@ func (g *generator) list(c *column) {
 	if n == 1 { // 5.5.9 itself truncates the value if the list has only one member and uses a two-byte character set
 		collation = "utf8_general_ci"
 	}
+	// Columns with equal members share one list in the .frm file. In a two-byte character set the list is stored in
+	// hexadecimal, and 5.5.9 decodes it once per column, which destroys the members.
+	if collation == "ucs2_general_ci" {
+		values[n-1] += c.name
+	}
 	c.kind = kind + "('" + strings.Join(values, "','") + "') collate " + collation
 	if kind == "enum" {
 		c.value = func(g *generator) string { return fmt.Sprint(g.IntN(n + 1)) }
