@@ -178,7 +178,7 @@ func (s *source) receiveDump(ctx context.Context, l *link) error {
 		return s.receiveTo(l, []byte(mark))
 	}
 	n, err := strconv.ParseInt(strings.TrimPrefix(head, "$"), 10, 64)
-	if err != nil || head[0] != '$' {
+	if err != nil || head[0] != '$' || n < 0 {
 		return fmt.Errorf("%w: it replied %.100q", ErrSource, head)
 	}
 	s.total.Store(n)

@@ -15,7 +15,7 @@ import (
 func FuzzSource(f *testing.F) {
 	const at = "1750000001000"
 	for _, text := range []string{
-		"# Keyspace\r\ndb0:keys=1,expires=0\r\nslave0:ip=a,lag=1\r\ncmdstat_flushall:calls=2\r\n", "\n$5\r\nREDIS", "$EOF:mark\r\nREDISmark",
+		"# Keyspace\r\ndb0:keys=1,expires=0\r\nslave0:ip=a,lag=1\r\ncmdstat_flushall:calls=2\r\n", "\n$5\r\nREDIS", "$EOF:mark\r\nREDISmark", "$-8\n",
 		"SET k v IFEQ x PXAT " + at, "SETEX k 1 v", "MSETEX 2 a 1 b 2 PXAT " + at, "RESTORE k 5 payload", "COPY a b DB 1", "SWAPDB 0 1",
 		"HSETEX k FIELDS 1 f v PXAT " + at, "HPEXPIREAT k " + at + " GT FIELDS 1 f",
 	} {
