@@ -207,7 +207,8 @@ func (n *Node) start(self *identity, first, known *topology.State) error {
 	}
 	n.initial.Store(&initialState{s, time.Now()})
 	g, err := gossip.Open(gossip.Config{
-		ID: int(self.ID), Cluster: s.Cluster, Keys: s.Keys, State: n.gossipState(), Address: controlAddress(n.config.Address),
+		ID: int(self.ID), Cluster: s.Cluster, Keys: s.Keys, State: n.gossipState(),
+		Address: n.control.packets.LocalAddr().String(), // a name would need another lookup, which may fail
 		Packets: n.control.packets, Streams: n.control.streams, Dial: n.control.dialGossip,
 		Known: n.addresses, OnChange: n.onGossip, Log: n.config.Log,
 	})

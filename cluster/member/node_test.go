@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -64,6 +65,29 @@ func TestLogStaysAsLongAsTheIdentity(t *testing.T) {
 		if _, err := os.Stat(filepath.Join(dir, name)); err != nil {
 			t.Error(err)
 		}
+	}
+}
+
+// The name in cluster.listen has resolved when the ports were bound. DNS may fail later, and an entry into a cluster
+// that failed at that point could not be undone.
+func TestEnteringNeedsNoNameLookup(t *testing.T) {
+	address := ports.Address(t)
+	n, err := Open(Config{Dir: t.TempDir(), Address: address, Capacity: 1 << 20, Clients: noAddress, Redis: noAddress, Log: slog.New(slog.DiscardHandler)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer n.Close()
+	n.membership.Lock()
+	n.config.Address = strings.Replace(address, "127.0.0.1", "no..name", 1) // malformed, so no name server is asked
+	n.membership.Unlock()
+	if n.config.Address == address {
+		t.Fatalf("%s is not on 127.0.0.1", address)
+	}
+	if err := n.Init(1); err != nil {
+		t.Fatal(err)
+	}
+	if !n.Peers()[1].Alive {
+		t.Error("gossip does not see this node")
 	}
 }
 
