@@ -127,7 +127,7 @@ func (m *migration) checkOtherNodes(source infoFields) error {
 // importLags returns the number of unacknowledged bytes for each replica of the source that announces port 0, as
 // imports do.
 func (f infoFields) importLags() (lags []int64) {
-	for i := range f.number("connected_slaves") {
+	for i := range min(f.number("connected_slaves"), int64(len(f))) {
 		if name := fmt.Sprint("slave", i); strings.Contains(f[name], ",port=0,") {
 			lags = append(lags, f.number("master_repl_offset")-f.part(name, "offset"))
 		}

@@ -115,6 +115,9 @@ func number(args [][]byte, i int) (n int) {
 	return n
 }
 
+// argCount is like number, for a count of arguments. It limits the result, so that index arithmetic cannot overflow.
+func argCount(args [][]byte, i int) int { return min(max(number(args, i), 0), len(args)) }
+
 // postponeCommand rewrites the expiry times in a source command for the target.
 func (m *migration) postponeCommand(name string, args [][]byte) [][]byte {
 	if !m.postpones || len(args) < 3 {
@@ -147,7 +150,7 @@ func (m *migration) postponeCommand(name string, args [][]byte) [][]byte {
 		args = args[:3] // the source has checked GT and LT against the real time
 		shift(2, false, args[1])
 	case "MSETEX":
-		end := min(2+2*max(number(args, 1), 0), len(args))
+		end := min(2+2*argCount(args, 1), len(args))
 		var keys [][]byte
 		for pair := range slices.Chunk(args[2:end], 2) {
 			keys = append(keys, pair[0])
@@ -160,7 +163,7 @@ func (m *migration) postponeCommand(name string, args [][]byte) [][]byte {
 	case "HSETEX":
 		fields, from := optionAt(args, 2, "FIELDS"), 2
 		if optionAt(args[:fields], from, "PXAT") == 0 { // it may also follow the fields
-			from = fields + 2 + 2*max(number(args, fields+1), 0)
+			from = fields + 2 + 2*argCount(args, fields+1)
 		}
 		shiftOption(from, true, args[1])
 	case "HPEXPIREAT":
@@ -235,7 +238,7 @@ func (m *migration) postponeFields(args [][]byte) [][]byte {
 	if first == 2 || first > len(args) {
 		return args
 	}
-	end := min(first+max(number(args, first-1), 0), len(args))
+	end := min(first+argCount(args, first-1), len(args))
 	options := slices.Concat(args[:first], args[end:])
 	args[2] = strconv.AppendInt(nil, min(m.postponeTime(key, int64(number(args, 2)), true), fieldExpiryMaxMS), 10)
 	for _, condition := range []string{"GT", "LT"} {

@@ -13,11 +13,12 @@ import (
 // FuzzSource reads its input as each thing that a master sends: INFO, a dump, and a command of the replication stream,
 // whose words are separated by spaces. The dump must be a part of the input, and only an expiry time may change a command.
 func FuzzSource(f *testing.F) {
-	const at = "1750000001000"
+	const at, huge = "1750000001000", "9223372036854775807"
 	for _, text := range []string{
 		"# Keyspace\r\ndb0:keys=1,expires=0\r\nslave0:ip=a,lag=1\r\ncmdstat_flushall:calls=2\r\n", "\n$5\r\nREDIS", "$EOF:mark\r\nREDISmark", "$-8\n",
 		"SET k v IFEQ x PXAT " + at, "SETEX k 1 v", "MSETEX 2 a 1 b 2 PXAT " + at, "RESTORE k 5 payload", "COPY a b DB 1", "SWAPDB 0 1",
 		"HSETEX k FIELDS 1 f v PXAT " + at, "HPEXPIREAT k " + at + " GT FIELDS 1 f",
+		"MSETEX " + huge + " a", "HSETEX k FIELDS 4611686018427387904 f v", "HPEXPIREAT k 1 FIELDS " + huge + " f", "connected_slaves:" + huge,
 	} {
 		f.Add([]byte(text))
 	}
