@@ -78,7 +78,8 @@ func (i *identity) certify(public ed25519.PublicKey, private ed25519.PrivateKey,
 	return err
 }
 
-// enter starts a membership and records it on disk. It removes the files of any earlier membership.
+// enter starts a membership and records it on disk. It removes the files of any earlier membership. After an error the
+// node is standalone.
 func (n *Node) enter(self *identity, first, known *topology.State) error {
 	if err := removeMembership(n.config.Dir); err != nil {
 		return err
@@ -92,11 +93,12 @@ func (n *Node) enter(self *identity, first, known *topology.State) error {
 		}
 	}
 	self.starts = startList{n.generation}
-	if err := n.start(self, first, known); err != nil {
-		return err
+	err := n.start(self, first, known)
+	if err == nil {
+		err = n.recordStart(self)
 	}
-	if err := n.recordStart(self); err != nil {
-		return err
+	if err != nil {
+		return errors.Join(err, n.resetMembership())
 	}
 	os.Remove(filepath.Join(n.config.Dir, leftFile)) // usually missing, and without effect on a member
 	return nil

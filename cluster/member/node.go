@@ -168,8 +168,7 @@ func Open(c Config) (*Node, error) {
 	}
 	if self != nil {
 		if err := n.start(self, nil, known); err != nil {
-			n.control.close()
-			return nil, err
+			return nil, errors.Join(err, n.Close())
 		}
 	}
 	n.running.Go(n.run)
@@ -183,7 +182,7 @@ func Open(c Config) (*Node, error) {
 }
 
 // start begins this node's participation in a cluster. The caller passes either the initial state of a new cluster
-// (first), or the last known state of an existing cluster (known).
+// (first), or the last known state of an existing cluster (known). After an error, the caller stops what has started.
 func (n *Node) start(self *identity, first, known *topology.State) error {
 	n.self.Store(self)
 	if known != nil {
@@ -195,15 +194,13 @@ func (n *Node) start(self *identity, first, known *topology.State) error {
 		Changed: func(s *topology.State, _ route.NodeID) { n.publish(s) },
 	})
 	if err != nil {
-		n.self.Store(nil)
-		n.reportOldPeers()
 		return err
 	}
 	n.log.Store(l)
 	n.publish(l.State())
 	s := n.State()
 	if len(s.Keys) == 0 {
-		return errors.Join(whyNoState(n.config.Dir), l.Close())
+		return whyNoState(n.config.Dir)
 	}
 	n.initial.Store(&initialState{s, time.Now()})
 	g, err := gossip.Open(gossip.Config{
@@ -213,7 +210,7 @@ func (n *Node) start(self *identity, first, known *topology.State) error {
 		Known: n.addresses, OnChange: n.onGossip, Log: n.config.Log,
 	})
 	if err != nil {
-		return errors.Join(err, l.Close())
+		return err
 	}
 	n.gossip.Store(g)
 	n.reportOldPeers()
@@ -432,13 +429,25 @@ func (n *Node) exitRemoved() {
 // exit ends a membership. The node becomes standalone and may join again. The caller holds n.membership.
 func (n *Node) exit() {
 	n.config.Log.Warn("this node is no longer in a cluster")
+	if err := errors.Join(n.recordLeaving(), n.resetMembership()); err != nil {
+		n.config.Log.Error("could not remove the remaining membership files", "error", err)
+	}
+}
+
+// resetMembership stops gossip and the Raft log if they run, and forgets the cluster in memory and on disk.
+func (n *Node) resetMembership() (err error) {
 	n.self.Store(nil)
 	n.reportOldPeers()
 	if n.config.DataOwner != nil {
 		n.config.DataOwner.Set("")
 	}
 	g, l := n.gossip.Swap(nil), n.log.Swap(nil)
-	err := errors.Join(n.recordLeaving(), g.Close(true), l.Close())
+	if g != nil {
+		err = g.Close(true)
+	}
+	if l != nil {
+		err = errors.Join(err, l.Close())
+	}
 	n.stateMu.Lock()
 	n.formerLast = n.state.Swap(&topology.State{}).Last
 	n.publishedEpoch.Store(0)
@@ -447,9 +456,7 @@ func (n *Node) exit() {
 		n.changed(n.State())()
 	}
 	n.stateMu.Unlock()
-	if err = errors.Join(err, removeMembership(n.config.Dir)); err != nil {
-		n.config.Log.Error("could not remove the remaining membership files", "error", err)
-	}
+	return errors.Join(err, removeMembership(n.config.Dir))
 }
 
 // readState returns the state that saveState has stored in a directory, or nil if the file cannot be read.

@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -68,8 +69,8 @@ func TestLogStaysAsLongAsTheIdentity(t *testing.T) {
 	}
 }
 
-// The name in cluster.listen has resolved when the ports were bound. DNS may fail later, and an entry into a cluster
-// that failed at that point could not be undone.
+// The name in cluster.listen was resolved when the ports were bound. Init and Join must not look it up again, because
+// DNS may fail later.
 func TestEnteringNeedsNoNameLookup(t *testing.T) {
 	address := ports.Address(t)
 	n, err := Open(Config{Dir: t.TempDir(), Address: address, Capacity: 1 << 20, Clients: noAddress, Redis: noAddress, Log: slog.New(slog.DiscardHandler)})
@@ -88,6 +89,53 @@ func TestEnteringNeedsNoNameLookup(t *testing.T) {
 	}
 	if !n.Peers()[1].Alive {
 		t.Error("gossip does not see this node")
+	}
+}
+
+// A directory in the place of a file makes the write of that file fail, as a full disk would.
+func TestFailedEntryLeavesTheNodeStandalone(t *testing.T) {
+	open := func(t *testing.T, dir string, onState func()) *Node {
+		n, err := Open(Config{
+			Dir: dir, Address: ports.Address(t), Capacity: 1 << 20, Clients: noAddress, Redis: noAddress, Log: slog.New(slog.DiscardHandler),
+			Opened: func(*Node) func(*topology.State) func() { return func(*topology.State) func() { return onState } },
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { n.Close() })
+		return n
+	}
+	join := func(t *testing.T, n *Node) error {
+		first := open(t, t.TempDir(), func() {})
+		if err := first.Init(1); err != nil {
+			t.Fatal(err)
+		}
+		token, err := first.Token(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		return n.Join(t.Context(), first.config.Address, token)
+	}
+	for _, c := range []struct {
+		name, blocked string
+		enter         func(*testing.T, *Node) error
+	}{
+		{"init", identityFile, func(_ *testing.T, n *Node) error { return n.Init(1) }},
+		{"join", logFile, join}, {"join", identityFile, join}, {"join", startsFile, join},
+	} {
+		t.Run(c.name+" without "+c.blocked, func(t *testing.T) {
+			dir := t.TempDir()
+			n := open(t, dir, sync.OnceFunc(func() { os.Mkdir(filepath.Join(dir, c.blocked), 0o700) }))
+			if err := c.enter(t, n); err == nil || !strings.Contains(err.Error(), c.blocked) {
+				t.Fatalf("the error is %v", err)
+			}
+			if self, err := readIdentity(dir); self != nil || err != nil || n.Self() != 0 || n.State().Epoch != 0 || n.Router.Load() != nil {
+				t.Fatalf("node %d has epoch %d, and a stored identity: %v (%v)", n.Self(), n.State().Epoch, self != nil, err)
+			}
+			if err := c.enter(t, n); err != nil || n.State().Member(n.Self()) == nil {
+				t.Errorf("the second attempt: node %d, %v", n.Self(), err)
+			}
+		})
 	}
 }
 

@@ -44,7 +44,7 @@ func checkFile(path string) (err error) {
 	}
 	db, err := bbolt.Open(path, 0o600, &bbolt.Options{Timeout: lockTimeout, ReadOnly: true})
 	if err != nil {
-		return err
+		return fmt.Errorf("%s: %w", path, err) // bbolt's errors about content name no file
 	}
 	defer db.Close()
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
