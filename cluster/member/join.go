@@ -22,6 +22,7 @@ import (
 
 	"github.com/pandabeardb/panda/cluster/route"
 	"github.com/pandabeardb/panda/cluster/topology"
+	"github.com/pandabeardb/panda/internal/durable"
 )
 
 // Init creates a cluster with this node as its first member.
@@ -98,10 +99,21 @@ func (n *Node) enter(self *identity, first, known *topology.State) error {
 		err = n.recordStart(self)
 	}
 	if err != nil {
+		if known != nil {
+			err = fmt.Errorf("%w; the join had already discarded this node's keys", err)
+		}
 		return errors.Join(err, n.resetMembership())
 	}
 	os.Remove(filepath.Join(n.config.Dir, leftFile)) // usually missing, and without effect on a member
 	return nil
+}
+
+// checkRoom writes and removes a file as large as the files of a new membership. A full or read-only disk must stop a
+// join before the admission, which uses up a node ID, starts a rebalance and makes this node discard its keys.
+func checkRoom(dir string) error {
+	const membershipBytes = 256 << 10
+	name := filepath.Join(dir, "room.tmp")
+	return errors.Join(durable.WriteFile(name, make([]byte, membershipBytes), 0o600), os.RemoveAll(name))
 }
 
 // A joinRequest is what a node sends to join; a joinResponse is the answer.
@@ -160,6 +172,9 @@ func (n *Node) join(ctx context.Context, r joinRequest, address, token string) e
 	body, err := json.Marshal(r)
 	if err != nil {
 		return err
+	}
+	if err := checkRoom(n.config.Dir); err != nil {
+		return fmt.Errorf("cannot store a membership: %w", err)
 	}
 	reply, err := n.sendJoin(ctx, address, authority, body)
 	if err != nil {

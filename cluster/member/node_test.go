@@ -72,12 +72,8 @@ func TestLogStaysAsLongAsTheIdentity(t *testing.T) {
 // The name in cluster.listen was resolved when the ports were bound. Init and Join must not look it up again, because
 // DNS may fail later.
 func TestEnteringNeedsNoNameLookup(t *testing.T) {
-	address := ports.Address(t)
-	n, err := Open(Config{Dir: t.TempDir(), Address: address, Capacity: 1 << 20, Clients: noAddress, Redis: noAddress, Log: slog.New(slog.DiscardHandler)})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer n.Close()
+	n := openStandalone(t, t.TempDir(), func() {})
+	address := n.config.Address
 	n.membership.Lock()
 	n.config.Address = strings.Replace(address, "127.0.0.1", "no..name", 1) // malformed, so no name server is asked
 	n.membership.Unlock()
@@ -92,29 +88,47 @@ func TestEnteringNeedsNoNameLookup(t *testing.T) {
 	}
 }
 
-// A directory in the place of a file makes the write of that file fail, as a full disk would.
-func TestFailedEntryLeavesTheNodeStandalone(t *testing.T) {
-	open := func(t *testing.T, dir string, onState func()) *Node {
-		n, err := Open(Config{
-			Dir: dir, Address: ports.Address(t), Capacity: 1 << 20, Clients: noAddress, Redis: noAddress, Log: slog.New(slog.DiscardHandler),
-			Opened: func(*Node) func(*topology.State) func() { return func(*topology.State) func() { return onState } },
-		})
-		if err != nil {
-			t.Fatal(err)
-		}
-		t.Cleanup(func() { n.Close() })
-		return n
+// openStandalone opens a standalone node that calls onState for each new state.
+func openStandalone(t *testing.T, dir string, onState func()) *Node {
+	n, err := Open(Config{
+		Dir: dir, Address: ports.Address(t), Capacity: 1 << 20, Clients: noAddress, Redis: noAddress, Log: slog.New(slog.DiscardHandler),
+		Opened: func(*Node) func(*topology.State) func() { return func(*topology.State) func() { return onState } },
+	})
+	if err != nil {
+		t.Fatal(err)
 	}
+	t.Cleanup(func() { n.Close() })
+	return n
+}
+
+// joinNewCluster makes n join a new cluster, and returns that cluster's first node.
+func joinNewCluster(t *testing.T, n *Node) (*Node, error) {
+	first := openStandalone(t, t.TempDir(), func() {})
+	if err := first.Init(1); err != nil {
+		t.Fatal(err)
+	}
+	token, err := first.Token(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	return first, n.Join(t.Context(), first.config.Address, token)
+}
+
+func TestNodeThatCannotWriteIsNotAdmitted(t *testing.T) {
+	n := openStandalone(t, t.TempDir(), func() { t.Error("the node has seen the cluster's state, so it discards its keys") })
+	if err := os.Remove(n.config.Dir); err != nil {
+		t.Fatal(err)
+	}
+	if first, err := joinNewCluster(t, n); !errors.Is(err, os.ErrNotExist) || first.State().Last != 1 {
+		t.Errorf("the cluster's last ID is %d after the error %v", first.State().Last, err)
+	}
+}
+
+// A directory in the place of a file makes the write of that file fail.
+func TestFailedEntryLeavesTheNodeStandalone(t *testing.T) {
 	join := func(t *testing.T, n *Node) error {
-		first := open(t, t.TempDir(), func() {})
-		if err := first.Init(1); err != nil {
-			t.Fatal(err)
-		}
-		token, err := first.Token(t.Context())
-		if err != nil {
-			t.Fatal(err)
-		}
-		return n.Join(t.Context(), first.config.Address, token)
+		_, err := joinNewCluster(t, n)
+		return err
 	}
 	for _, c := range []struct {
 		name, blocked string
@@ -125,8 +139,9 @@ func TestFailedEntryLeavesTheNodeStandalone(t *testing.T) {
 	} {
 		t.Run(c.name+" without "+c.blocked, func(t *testing.T) {
 			dir := t.TempDir()
-			n := open(t, dir, sync.OnceFunc(func() { os.Mkdir(filepath.Join(dir, c.blocked), 0o700) }))
-			if err := c.enter(t, n); err == nil || !strings.Contains(err.Error(), c.blocked) {
+			blocked := filepath.Join(dir, c.blocked)
+			n := openStandalone(t, dir, sync.OnceFunc(func() { os.Mkdir(blocked, 0o700) }))
+			if err := c.enter(t, n); err == nil || !strings.Contains(err.Error(), blocked) || strings.Contains(err.Error(), "discarded") != (c.name == "join") {
 				t.Fatalf("the error is %v", err)
 			}
 			if self, err := readIdentity(dir); self != nil || err != nil || n.Self() != 0 || n.State().Epoch != 0 || n.Router.Load() != nil {
