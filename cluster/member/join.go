@@ -22,7 +22,6 @@ import (
 
 	"github.com/pandabeardb/panda/cluster/route"
 	"github.com/pandabeardb/panda/cluster/topology"
-	"github.com/pandabeardb/panda/internal/durable"
 )
 
 // Init creates a cluster with this node as its first member.
@@ -112,8 +111,12 @@ func (n *Node) enter(self *identity, first, known *topology.State) error {
 // join before the admission, which uses up a node ID, starts a rebalance and makes this node discard its keys.
 func checkRoom(dir string) error {
 	const membershipBytes = 256 << 10
-	name := filepath.Join(dir, "room.tmp")
-	return errors.Join(durable.WriteFile(name, make([]byte, membershipBytes), 0o600), os.RemoveAll(name))
+	name := filepath.Join(dir, "room.tmp") // a fixed name, so that a repeated error is logged only once
+	defer os.Remove(name)
+	if err := os.WriteFile(name, make([]byte, membershipBytes), 0o600); err != nil {
+		return fmt.Errorf("cannot store a membership: %w", err)
+	}
+	return nil
 }
 
 // A joinRequest is what a node sends to join; a joinResponse is the answer.
@@ -174,7 +177,7 @@ func (n *Node) join(ctx context.Context, r joinRequest, address, token string) e
 		return err
 	}
 	if err := checkRoom(n.config.Dir); err != nil {
-		return fmt.Errorf("cannot store a membership: %w", err)
+		return err
 	}
 	reply, err := n.sendJoin(ctx, address, authority, body)
 	if err != nil {

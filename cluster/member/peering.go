@@ -223,6 +223,9 @@ func (n *Node) joinPeers(ctx context.Context, members []peerAnswer) (failures er
 	if !n.config.Empty {
 		return errHasKeys
 	}
+	if err := checkRoom(n.config.Dir); err != nil { // unused tokens would displace those of the operator
+		return err
+	}
 	for _, m := range members {
 		a, err := n.config.Peering.askPeer(ctx, m.Address, "?token="+url.QueryEscape(n.config.Address))
 		if err == nil {

@@ -60,6 +60,15 @@ func TestPeersFormOneCluster(t *testing.T) {
 	wantForm(t, second, errHasKeys.Error())
 	second.config.Empty = true
 
+	if err := os.Remove(second.config.Dir); err != nil {
+		t.Fatal(err)
+	}
+	wantForm(t, second, "cannot store a membership")
+	wantForm(t, second, second.Form(t.Context()).Error())
+	if err := os.Mkdir(second.config.Dir, 0o700); err != nil || len(first.State().Tokens) != 0 {
+		t.Fatalf("a node that cannot write has taken %d tokens (%v)", len(first.State().Tokens), err)
+	}
+
 	p, _ := NewPeering(nil, strings.Repeat("other", secretBytesMin))
 	p.tls.VerifyConnection = nil // only the member checks the secret
 	if answer, err := p.askPeer(t.Context(), a, "?token="+b); err == nil {
