@@ -113,7 +113,12 @@ func checkRoom(dir string) error {
 	const membershipBytes = 256 << 10
 	name := filepath.Join(dir, "room.tmp") // a fixed name, so that a repeated error is logged only once
 	defer os.Remove(name)
-	if err := os.WriteFile(name, make([]byte, membershipBytes), 0o600); err != nil {
+	f, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
+	if err == nil {
+		_, err = f.Write(make([]byte, membershipBytes))
+		err = errors.Join(err, f.Sync(), f.Close()) // a thin volume reports that it is full only at the sync
+	}
+	if err != nil {
 		return fmt.Errorf("cannot store a membership: %w", err)
 	}
 	return nil
