@@ -8,6 +8,7 @@ import (
 	"github.com/pandabeardb/panda/disk/binlog"
 	"github.com/pandabeardb/panda/disk/collation"
 	"github.com/pandabeardb/panda/disk/sql/ast"
+	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/values"
 	"github.com/pandabeardb/panda/internal/varbin"
 )
@@ -47,13 +48,24 @@ func (s *Statement) bindLocal(name string, v *values.Value, t *values.Type) *Bin
 }
 
 // bindParameter is bindLocal for a parameter.
-func (s *Statement) bindParameter(index int) *Binding {
+func (r *Recorder) bindParameter(s *Statement, index int) *Binding {
 	v := &s.Parameters[index]
-	if s.needsType(v) || v.IsTemporal() ||
-		s.DerivesTypes && v.Kind == values.String && (len(v.Bytes()) > 0 && values.IsNumeric(v.Bytes()) || !s.isAssigned(index)) {
-		return &Binding{Value: *v}
+	needed := s.needsType(v) || v.IsTemporal() ||
+		s.DerivesTypes && v.Kind == values.String && (len(v.Bytes()) > 0 && values.IsNumeric(v.Bytes()) || !s.isAssigned(index))
+	if v.Kind == values.String && !v.IsBinary() && !v.IsUTF8MB4() {
+		own, logged := eval.CollationInfo(r.variables.Connection), eval.CollationInfo(r.variables.LiteralCollation())
+		if own.ID != logged.ID {
+			// SET NAMES has run since PREPARE. A binding is read in the logged character set, so only the literal, with its
+			// introducer, keeps the characters and the type of a new column.
+			needed = needed && !s.needsType(v) && v.IsASCII() && own.CharMin == 1 && logged.CharMin == 1
+		} else if !needed && r.introducer(v) != "" { // an introducer selects the default collation
+			needed = own.ID != collation.DefaultOf(own.Charset) && !s.isAssigned(index)
+		}
 	}
-	return nil
+	if !needed {
+		return nil
+	}
+	return &Binding{Value: *v}
 }
 
 func (s *Statement) needsType(v *values.Value) bool {

@@ -80,7 +80,7 @@ func (r *Recorder) Begin(s *Statement) error {
 	var more traits
 	if r.variables.LiteralCollation() != r.variables.Connection { // a query event has only the collation of the literals
 		more = unsafeSystemVariable
-	} else if r.variables.BinlogFormat == variables.FormatMixed && losesTypes(s, root) {
+	} else if r.variables.BinlogFormat == variables.FormatMixed && r.losesTypes(s, root) {
 		more = needsRows
 	}
 	if err := r.begin(root, create, more); err != nil || !r.unit.text {

@@ -110,7 +110,7 @@ func (r *Recorder) findEdits(s *Statement, of *summary) (text []byte, edits []ed
 			if inLimit { // a parameter may have any type here, but a literal must be an unsigned integer
 				v = values.OfUint(v.Uint())
 			} else {
-				binding = s.bindParameter(len(s.Parameters) - len(parameters))
+				binding = r.bindParameter(s, len(s.Parameters)-len(parameters))
 			}
 			edits = append(edits, edit{from: from, to: to, with: r.appendParameter(literal, &v), binding: binding})
 			parameters = parameters[1:]
@@ -129,13 +129,13 @@ var limitTokens = []lexer.Kind{lexer.Placeholder, ',', lexer.Offset, lexer.Integ
 
 // losesTypes reports whether a statement may have a different result once literals have replaced its variables and
 // parameters.
-func losesTypes(s *Statement, of *summary) bool {
+func (r *Recorder) losesTypes(s *Statement, of *summary) bool {
 	if s.Source == nil {
 		if len(s.Parameters) == 0 || bytes.IndexByte(s.Text, '?') < 0 { // a cached statement's parameters are its literals
 			return false
 		}
 		for i := range s.Parameters {
-			if s.bindParameter(i) != nil {
+			if r.bindParameter(s, i) != nil {
 				return true
 			}
 		}
@@ -238,6 +238,14 @@ func (r *Recorder) appendParameter(dst []byte, v *values.Value) []byte {
 	case v.Kind != values.String:
 		return appendNumber(dst, v)
 	}
+	if charset := r.introducer(v); charset != "" {
+		dst = append(append(dst, '_'), charset...)
+	}
+	return r.appendQuoted(dst, v.Bytes())
+}
+
+// introducer returns the character set that the literal of a string parameter must name, or "".
+func (r *Recorder) introducer(v *values.Value) string {
 	client, _ := collation.Lookup(r.variables.Dialect().Client)
 	own, _ := collation.Lookup(r.variables.Connection)
 	if v.IsBinary() {
@@ -248,9 +256,9 @@ func (r *Recorder) appendParameter(dst []byte, v *values.Value) []byte {
 	ascii := !slices.ContainsFunc(v.Bytes(), func(c byte) bool { return c >= 0x80 })
 	converted := own.Charset != eval.CollationInfo(r.variables.LiteralCollation()).Charset // SET NAMES has run since PREPARE
 	if v.IsBinary() || converted || own.CharMin > 1 || !ascii && (own.Charset != client.Charset || hidesBackslash(client.ID)) {
-		dst = append(append(dst, '_'), own.Charset...)
+		return own.Charset
 	}
-	return r.appendQuoted(dst, v.Bytes())
+	return ""
 }
 
 // appendTemporal appends a date or time parameter. A string column drops the fraction of such a value but not of a

@@ -244,3 +244,47 @@ func TestGeneratedDefinitionsAreExact(t *testing.T) {
 		s.expectReplayable(t)
 	}
 }
+
+// expectReplayedByBoth runs batches of statements under each personality, and compares the tables with a replay of the log.
+// It returns the events of both logs.
+func expectReplayedByBoth(t *testing.T, batches ...string) (events string) {
+	t.Helper()
+	for version, folders := range map[string][2]*diotest.FS{"5.5": {diotest.New(), diotest.New()}, "8.4": {newerFolder(t), newerFolder(t)}} {
+		s, other := start(t, folders[0]), start(t, folders[1])
+		c := connect(t, s.Server, "test")
+		for _, batch := range batches {
+			must(t, c, batch)
+		}
+		must(t, connect(t, other.Server, ""), "DROP DATABASE test")
+		if replayed, err := s.replayInto(t, other.Server); err != nil || replayed != content(t, s.Server) {
+			t.Errorf("%s, %q: %v\n%swant\n%s", version, batches, err, replayed, content(t, s.Server))
+		}
+		events += sqltest.Run(c, "SHOW BINLOG EVENTS")
+	}
+	return events
+}
+
+// A literal with an introducer has the default collation of its character set, but a parameter has the connection's.
+func TestParametersKeepTheirCollation(t *testing.T) {
+	for _, names := range []string{"utf8 COLLATE utf8_bin", "gbk", "gbk COLLATE gbk_bin", "utf8, collation_connection = latin1_german2_ci",
+		"utf8, collation_connection = utf8mb4_unicode_ci", "utf8, collation_connection = utf8mb4_general_ci", "utf8, collation_connection = ucs2_bin"} {
+		for _, format := range []string{"STATEMENT", "MIXED"} {
+			events := expectReplayedByBoth(t, "CREATE TABLE t (v TEXT, same INT, name TEXT, bytes TEXT) CHARSET utf8",
+				"SET @a = _utf8 x'C3A961', @b = _utf8 x'C3A941', binlog_format = "+format+", NAMES "+names,
+				"PREPARE s FROM 'INSERT INTO t VALUES (?, ? = ?, COLLATION(?), HEX(CONCAT(?, ''x'')))'; EXECUTE s USING @a, @a, @b, @a, @a")
+			if format == "MIXED" && strings.Contains(events, "panda_bindings") {
+				t.Errorf("%s: MIXED logs bindings, which slaves ignore:\n%s", names, events)
+			}
+		}
+	}
+}
+
+// A query event names the character set of the literals, which is no longer that of the parameters.
+func TestParametersAfterSetNames(t *testing.T) {
+	for _, statement := range []string{"INSERT INTO t VALUES (1, LOWER(?))", "INSERT INTO t VALUES (''é'', LOWER(?))", "CREATE TABLE u SELECT ''é'' n, ? v"} {
+		for _, settings := range []string{"NAMES utf8, @a = _utf8 x'C3A961'", "NAMES utf8, @a = '1'", "character_set_connection = ucs2, @a = '1'"} {
+			expectReplayedByBoth(t, "CREATE TABLE t (n TEXT, v TEXT) CHARSET utf8; SET binlog_format = STATEMENT, NAMES latin1",
+				"PREPARE s FROM '"+statement+"'; SET "+settings+"; EXECUTE s USING @a")
+		}
+	}
+}
