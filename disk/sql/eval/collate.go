@@ -41,6 +41,15 @@ func EncodingOf(t *values.Type) uint16 {
 	return t.Collation
 }
 
+// ConversionSource returns the collation from which a type's text is converted to another. The text of a date can have a
+// binary type, as that of STR_TO_DATE() does, but its bytes are not the characters of a wide character set.
+func ConversionSource(t *values.Type, to uint16) *collation.Info {
+	if t.Collation == collation.Binary && t.HoldsDates() && collation.IsWide(to) {
+		return CollationInfo(Latin1)
+	}
+	return DerivationOf(t).Info
+}
+
 func (c *Derivation) isUnicode() bool {
 	return strings.Contains(unicodeCharsets, c.Info.Charset)
 }
@@ -307,6 +316,7 @@ func parameterLosesCharacters(s *Session, e Expression, to *Derivation) bool {
 // ConvertTo wraps a string expression in a character set conversion. ok is false if characters would be lost.
 func ConvertTo(e Expression, to *collation.Info) (_ Expression, ok bool) {
 	c := DerivationOf(e.Type())
+	c.Info = ConversionSource(e.Type(), to.ID)
 	if l, ok := e.(*Literal); ok && c.Info.ID == collation.Binary && to.CharMin > 1 && l.Value.Kind == values.String {
 		return &Literal{Value: values.OfString(values.Align(l.Value.Bytes(), to.ID)), typ: l.typ}, true
 	}
@@ -350,6 +360,7 @@ var coercibilityNames = [...]string{"EXPLICIT", "NONE", "IMPLICIT", "SYSCONST", 
 type charsetConversion struct {
 	x           Expression
 	typ         values.Type
+	keepsNumber bool  // an ENUM or SET value keeps its number
 	refusesLoss bool  // a character that the target lacks is an error
 	lossError   error // that error, if it is not the usual one
 }
@@ -375,11 +386,23 @@ func (r *charsetConversion) Type() *values.Type     { return &r.typ }
 func (r *charsetConversion) NullDependencies() (from, others []Expression) { return nil, r.Operands() }
 
 func (r *charsetConversion) Eval(ctx *Context) values.Value {
+	if r.keepsNumber {
+		v := r.x.Eval(ctx)
+		if v.IsNull() || v.IsEnum() {
+			v.Narrow(r.x.Type())
+			return v
+		}
+		return r.convert(ctx, ctx.ToString(&v, r.x.Type()))
+	}
 	text, ok := ctx.EvalString(r.x)
 	if !ok {
 		return values.Value{}
 	}
-	converted, exact := values.ConvertCharset(ctx.Buffer(4*len(text)), text, DerivationOf(r.x.Type()).Info.ID, r.typ.Collation)
+	return r.convert(ctx, text)
+}
+
+func (r *charsetConversion) convert(ctx *Context, text []byte) values.Value {
+	converted, exact := values.ConvertCharset(ctx.Buffer(4*len(text)), text, ConversionSource(r.x.Type(), r.typ.Collation).ID, r.typ.Collation)
 	if !exact && r.refusesLoss {
 		ctx.Fail(cmp.Or[error](r.lossError, values.ConversionError(text, DerivationOf(r.x.Type()).Info.Charset, CollationInfo(r.typ.Collation).Charset)))
 		return values.Value{}
@@ -402,28 +425,33 @@ var (
 	_ Wrapper = (*charsetConversion)(nil)
 )
 
-// Narrowed returns an expression whose strings can be read as numbers or dates. Strings in a wide character set such
+// Narrowed returns an expression whose strings can be read as numbers. Strings in a wide character set such
 // as ucs2 are converted to UTF-8.
 func Narrowed(e Expression) Expression {
+	if c, ok := e.(*Column); ok && (c.typ.Column == disk.TypeEnum || c.typ.Column == disk.TypeSet) { // its number does not depend on its text
+		return e
+	}
+	return narrowedText(e)
+}
+
+// narrowedText is like Narrowed, but also converts the text of an ENUM or SET, from which a date is read.
+func narrowedText(e Expression) Expression {
 	t := e.Type()
-	if t.Class() != values.ClassString || !collation.IsWide(t.Collation) || t.IsTemporal() || t.Column == disk.TypeEnum || t.Column == disk.TypeSet || ColumnCount(e) != 1 {
+	if t.Class() != values.ClassString || !collation.IsWide(t.Collation) || t.IsTemporal() || ColumnCount(e) != 1 {
 		return e
 	}
 	_, rules, _ := strings.Cut(CollationInfo(t.Collation).Name, "_") // the strings may also be compared with each other
-	return NewCharsetConversion(e, cmp.Or(collation.ByName("utf8mb4_"+rules), collation.DefaultOf("utf8mb4")))
-}
-
-// HoldsDates reports whether the values of a type are dates or times. DATE_ADD() of a string returns them as a string.
-func HoldsDates(t *values.Type) bool {
-	return t.IsTemporal() || t.Column == disk.TypeString && t.Coercibility == values.CoercibilityNumeric
+	r := NewCharsetConversion(e, cmp.Or(collation.ByName("utf8mb4_"+rules), collation.DefaultOf("utf8mb4"))).(*charsetConversion)
+	r.keepsNumber = !IsDynamic(e) // a user variable needs EvalString, and never holds a member
+	return r
 }
 
 // NarrowBesideDates narrows the operands of a comparison if one of them is a date or a time. Otherwise the dates would
 // be converted to a wide character set, and neither they nor the strings would parse.
 func NarrowBesideDates(operands ...*Expression) {
-	if slices.ContainsFunc(operands, func(e *Expression) bool { return HoldsDates((*e).Type()) }) {
+	if slices.ContainsFunc(operands, func(e *Expression) bool { return (*e).Type().HoldsDates() }) {
 		for _, e := range operands {
-			*e = Narrowed(*e)
+			*e = narrowedText(*e)
 		}
 	}
 }

@@ -66,9 +66,9 @@ func newComparator(s *Session, name string, x, y *Expression, rounds bool) (c Co
 		*x, *y = yearStart{*x}, yearStart{*y} // a YEAR(2) is compared as a four-digit year
 	}
 	if (*y).Type().HasDate() {
-		*x = Narrowed(*x)
+		*x = narrowedText(*x)
 	} else if (*x).Type().HasDate() {
-		*y = Narrowed(*y)
+		*y = narrowedText(*y)
 	}
 	yearAsDate(s, x, y)
 	yearAsDate(s, y, x)

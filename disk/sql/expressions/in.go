@@ -398,7 +398,7 @@ func newRowIn(s *eval.Session, x eval.Expression, list []eval.Expression, not bo
 			if err != nil {
 				return nil, err
 			}
-			c.Mode, c.CompareStrings = eval.AsStrings, collation.Comparer(won.Info.ID)
+			c.Mode, c.CompareStrings, c.Collation = eval.AsStrings, collation.Comparer(won.Info.ID), won.Info.ID
 			if in.x.Items[i].Type().HasDate() && s.Personality.RoundsFractions() ||
 				len(texts) > len(in.list) && (in.x.Items[i].Type().HasDate() || !slices.ContainsFunc(in.list, func(r *eval.Row) bool { return !r.Items[i].Type().HasDate() })) {
 				c.Mode = eval.AsDates
@@ -473,6 +473,10 @@ func (in *rowIn) evalItem(ctx *eval.Context, row, column int) values.Value {
 		return ctx.NewDecimal(d)
 	case eval.AsDoubles:
 		return values.OfDouble(ctx.ToDouble(&v))
+	case eval.AsStrings:
+		if id := in.comparators[column].Collation; collation.IsWide(id) && e.Type().Class() != values.ClassString {
+			return values.OfString(ctx.ConvertCharset(ctx.ToString(&v, e.Type()), eval.Latin1, id))
+		}
 	}
 	return v
 }

@@ -289,7 +289,7 @@ var widerInteger = map[disk.Type]disk.Type{disk.TypeTiny: disk.TypeShort, disk.T
 // comparison does. Otherwise it would convert dates to the connection's wide character set, in which they do not parse.
 func (c *Call) staysNarrow(s *eval.Session, indexes []int) bool {
 	return collation.IsWide(s.Collation) && !slices.ContainsFunc(indexes, func(n int) bool {
-		return !eval.HoldsDates(c.argType(n)) && !isNullLiteral(c.argType(n))
+		return !c.argType(n).HoldsDates() && !isNullLiteral(c.argType(n))
 	})
 }
 

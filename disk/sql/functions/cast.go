@@ -85,7 +85,7 @@ func (c *Call) evalForIntegerCast(ctx *eval.Context) values.Value {
 		return ctx.EvalFor(c.Args[0], values.ClassInt)
 	}
 	if t := c.argType(0); v.Kind == values.String && v.IsEnum() && t.VariableScale && t.Class() == values.ClassString { // only the text of a member counts
-		v = values.OfString(values.Narrow(v.Bytes(), t))
+		v = values.OfString(v.Bytes())
 	}
 	return values.RestoreTemporal(v, c.argType(0)).WithWarning()
 }
@@ -256,7 +256,7 @@ func castString(c *Call, ctx *eval.Context) values.Value {
 	if !ok {
 		return values.Value{}
 	}
-	if from := eval.DerivationOf(c.argType(0)).Info; from.ID == collation.Binary {
+	if from := eval.ConversionSource(c.argType(0), c.typ.Collation); from.ID == collation.Binary {
 		text = values.Align(text, c.typ.Collation)
 	} else if from.ID != c.typ.Collation && c.typ.Collation != collation.Binary {
 		least := len(text) / from.CharMax * eval.CollationInfo(c.typ.Collation).CharMin

@@ -80,7 +80,7 @@ func evalInterval(ctx *eval.Context, e eval.Expression, unit ast.Unit) (s interv
 	if !ok {
 		return s, false
 	}
-	numbers, negative, ok := parseIntervalParts(text, len(parts), parts[len(parts)-1] == 1 && unit != ast.UnitYearMonth)
+	numbers, negative, ok := parseIntervalParts(values.Narrow(text, &values.Type{Collation: eval.EncodingOf(e.Type())}), len(parts), parts[len(parts)-1] == 1 && unit != ast.UnitYearMonth)
 	if !ok {
 		return s, false
 	}

@@ -99,10 +99,14 @@ func Narrow(text []byte, t *Type) []byte {
 	return collation.CharsetOf(t.Collation).AppendUTF8([]byte{}, text)
 }
 
-// Narrow applies the function Narrow to a string of type t. An ENUM or SET value stays, because it counts as a number.
+// Narrow applies the function Narrow to a string of type t. An ENUM or SET value keeps its number.
 func (v *Value) Narrow(t *Type) {
-	if v.Kind == String && collation.IsWide(t.Collation) && !v.IsEnum() {
-		*v = OfString(Narrow(v.Bytes(), t))
+	if v.Kind == String && collation.IsWide(t.Collation) {
+		if text := Narrow(v.Bytes(), t); v.isEnum {
+			v.text = text
+		} else {
+			*v = OfString(text)
+		}
 	}
 }
 

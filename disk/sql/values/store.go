@@ -44,8 +44,9 @@ func Store(dst []byte, v *Value, t *Type, c *disk.Column, form disk.Form, o Stor
 		loud.noWarning = false
 		v = &loud
 	}
-	if v.Kind == String && !v.isEnum && collation.IsWide(t.Collation) && readsASCII(c.Type) {
-		narrow, in := OfString(Narrow(v.text, t)), *t
+	if v.Kind == String && collation.IsWide(t.Collation) && readsASCII(c.Type) {
+		narrow, in := *v, *t
+		narrow.Narrow(t)
 		v, t, in.Collation = &narrow, &in, collation.UTF8MB4Binary
 	}
 	if v.isJSON && o.Personality.RejectsInvalidValues() && v.storesJSONText(t, c) {
@@ -493,7 +494,10 @@ func toColumnCharset(v *Value, t *Type, c *disk.Column) (text []byte, exact bool
 		return text, true
 	}
 	if from == collation.Binary {
-		return Align(text, c.Collation), true
+		if t == nil || !t.HoldsDates() || !collation.IsWide(c.Collation) {
+			return Align(text, c.Collation), true
+		}
+		from = latin1
 	}
 	if isASCIICompatible(from) && isASCIICompatible(c.Collation) && IsASCII(text) {
 		return text, true

@@ -130,6 +130,11 @@ func (t *Type) SortsByNumber() bool {
 	return t.Column == disk.TypeEnum || t.Column == disk.TypeSet || t.Column == disk.TypeBit
 }
 
+// HoldsDates reports whether values are dates or times, or their text, which DATE_ADD() of a string returns.
+func (t *Type) HoldsDates() bool {
+	return t.IsTemporal() || t.Column == disk.TypeString && t.Coercibility == CoercibilityNumeric
+}
+
 // IsTemporal reports whether values are dates or times.
 func (t *Type) IsTemporal() bool {
 	switch t.Column {
