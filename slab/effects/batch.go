@@ -103,6 +103,8 @@ func (b *Batch) effect(e *slab.Effect) (size int) {
 	switch {
 	case e.Kind == slab.KindSet && it.IsObject() && (e.Change == nil || len(e.Change) > b.s.packedMost):
 		return b.AddWhole(it, e.Stamp()) // changes were not being logged when the command began, or they do not fit in one record
+	case len(e.Change) > changePartsMax*b.s.packedMost && it.IsObject():
+		return b.AddWhole(it, e.Stamp()) // a change cannot be split, but its result can
 	case e.Change != nil:
 		r.Type, r.Value = record.TypePacked, e.Change
 	case e.Kind == slab.KindSet:
@@ -128,6 +130,10 @@ func (b *Batch) AddWhole(it slab.Item, stamp uint64) (size int) {
 
 // packedMost is the maximum size of one part of a container.
 const packedMost = 256 << 20
+
+// changePartsMax is the maximum size of a container's change, in units of packedMost. It keeps a record below the 1 GiB
+// that a replica accepts. A lower limit would more often log a container that is much larger than its change.
+const changePartsMax = 3
 
 // Size returns the total size of the records in bytes.
 func (b *Batch) Size() (n int64) {

@@ -132,6 +132,13 @@ func TestCutIsWokenByEveryHolderOfTheLock(t *testing.T) {
 // TestWholeObject checks that a container's effect is logged as the whole container, in parts, if its change is missing
 // or too large.
 func TestWholeObject(t *testing.T) {
+	large := make([]byte, 2000)
+	t.Run("missing change", func(t *testing.T) { expectWholeObjects(t, slab.KindSet, nil) })
+	t.Run("large container", func(t *testing.T) { expectWholeObjects(t, slab.KindSet, large) })
+	t.Run("large change", func(t *testing.T) { expectWholeObjects(t, slab.KindChange, large) })
+}
+
+func expectWholeObjects(t *testing.T, kind slab.Kind, change []byte) {
 	first, second := objecttest.Open(t, 1, 64<<20), objecttest.Open(t, 1, 64<<20)
 	first.Load(0, 2000, nil, nil)
 	s := New(first.Store, Config{Loops: 1})
@@ -141,7 +148,11 @@ func TestWholeObject(t *testing.T) {
 	for _, name := range objecttest.Keys() {
 		k := first.Store.Handle(0).Key(0, []byte(name))
 		first.Store.Handle(0).Look(&k, objecttest.NowMS, func(it slab.Item) {
-			s.Append(slab.Effect{Kind: slab.KindSet, Slot: k.Slot, Seq: it.Stamp() >> slotBits, Item: it})
+			e := slab.Effect{Kind: slab.KindSet, Slot: k.Slot, Seq: it.Stamp() >> slotBits, Item: it}
+			if it.IsObject() {
+				e.Kind, e.Change = kind, change
+			}
+			s.Append(e)
 			whole++
 		})
 	}
