@@ -386,10 +386,11 @@ func (s *redisSession) lacksKeys() bool {
 	return s.cluster.env.IsIncomplete != nil && s.cluster.env.IsIncomplete()
 }
 
-// coversAllKeys reports whether a command lists, counts, copies or deletes all keys of the node.
+// coversAllKeys reports whether a command that names no key may read or delete any key of the node.
 func coversAllKeys(name string) bool {
 	switch name {
-	case "scan", "keys", "dbsize", "sync", "psync", "flushall", "flushdb":
+	case "scan", "keys", "dbsize", "randomkey", "sync", "psync", "flushall", "flushdb",
+		"eval", "eval_ro", "evalsha", "evalsha_ro", "fcall", "fcall_ro":
 		return true
 	}
 	return false

@@ -79,6 +79,7 @@ func TestRedisClusterClientsAreRedirected(t *testing.T) {
 	c.expect(lines("GET {b}"), redisLater)
 	r.nodes[1].incomplete.Store(true)
 	c.expect(lines("SCAN 0", "DBSIZE", "PING"), redisLater+redisLater+lines("+PONG"))
+	c.expect(lines("RANDOMKEY", `EVAL "return redis.call('DBSIZE')" 0`, "FCALL f 0"), redisLater+redisLater+redisLater)
 }
 
 func TestRedisClientCachingEndsWithAnyRequest(t *testing.T) {
