@@ -160,6 +160,17 @@ func TestExportLoadsWithoutAutocommit(t *testing.T) {
 	}
 }
 
+func TestLoadWarnsOfIncompleteExport(t *testing.T) {
+	dir := mysqld.NewDir(t)
+	expectOutput(t, 0, "", "sql", dir, "-e", "create database d; create table d.a (n int); create table d.b (n int)")
+	whole := expectOutput(t, 0, "CREATE TABLE", "export", dir, "d")
+	for script, isCut := range map[string]bool{whole: false, whole[:strings.LastIndex(whole, "CREATE TABLE")]: true} {
+		if out := expectOutput(t, 0, "", "sql", mysqld.NewDir(t), "-e", script); strings.Contains(out, "cut off") != isCut {
+			t.Errorf("%s\nprints %q", script, out)
+		}
+	}
+}
+
 type fullDisk struct{}
 
 func (fullDisk) Write([]byte) (int, error) { return 0, errors.New("no space") }

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"sync/atomic"
 
+	"github.com/pandabeardb/panda/appliance/sqlshell"
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/datadir"
 	"github.com/pandabeardb/panda/disk/frm"
@@ -99,14 +100,21 @@ func (e *exporter) add(file string, write func(*exportStream) error) {
 	e.parts = append(e.parts, exportPart{file, write})
 }
 
-// toStream writes the parts in order to one stream.
+// toStream writes the parts in order to one stream. SQL has a first and a last comment, by which a reader recognizes an
+// incomplete export.
 func (e *exporter) toStream(w io.Writer) error {
 	out := e.stream(w)
+	if e.o.format == "sql" {
+		out.WriteString(sqlshell.ExportStart + "\n")
+	}
 	err := e.broken
 	for _, p := range e.parts {
 		if err = errors.Join(err, p.write(out)); out.failed() {
 			break
 		}
+	}
+	if e.o.format == "sql" && err == nil {
+		out.WriteString("\n" + sqlshell.DumpEnd + "\n")
 	}
 	return errors.Join(err, out.Flush())
 }

@@ -90,13 +90,19 @@ func (s *Shell) runLines(in *bufio.Reader) error {
 	return nil
 }
 
-// isInDump reports whether mysqldump's first comment has been read, but not its last. `before` is the result for the
+// The comments around the SQL of `panda export`. The last one is also mysqldump's.
+const (
+	ExportStart = "-- Exported by panda export"
+	DumpEnd     = "-- Dump completed"
+)
+
+// isInDump reports whether a dump's first comment has been read, but not its last. `before` is the result for the
 // previous line.
 func isInDump(line string, before bool) bool {
-	if strings.HasPrefix(line, "-- MySQL dump ") || strings.HasPrefix(line, "-- MariaDB dump ") {
+	if strings.HasPrefix(line, "-- MySQL dump ") || strings.HasPrefix(line, "-- MariaDB dump ") || strings.HasPrefix(line, ExportStart) {
 		return true
 	}
-	return before && !strings.HasPrefix(line, "-- Dump completed")
+	return before && !strings.HasPrefix(line, DumpEnd)
 }
 
 // line takes one line, and runs the statements that end in it.
