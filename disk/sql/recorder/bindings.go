@@ -8,7 +8,6 @@ import (
 	"github.com/pandabeardb/panda/disk/binlog"
 	"github.com/pandabeardb/panda/disk/collation"
 	"github.com/pandabeardb/panda/disk/sql/ast"
-	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/values"
 	"github.com/pandabeardb/panda/internal/varbin"
 )
@@ -35,8 +34,9 @@ type Bindings struct {
 	Text            []byte // with the names and placeholders put back
 	Locals          []Binding
 	Parameters      []values.Value
-	KeepsFractions  bool // see Locals
-	KeepsBoundTypes bool // see eval.Session
+	KeepsFractions  bool   // see Locals
+	KeepsBoundTypes bool   // see eval.Session
+	Connection      uint16 // the collation of the parameters; 0: that of the query event
 }
 
 // bindLocal returns nil if the statement has the same result once a literal has replaced a variable.
@@ -50,22 +50,21 @@ func (s *Statement) bindLocal(name string, v *values.Value, t *values.Type) *Bin
 // bindParameter is bindLocal for a parameter.
 func (r *Recorder) bindParameter(s *Statement, index int) *Binding {
 	v := &s.Parameters[index]
-	needed := s.needsType(v) || v.IsTemporal() ||
-		s.DerivesTypes && v.Kind == values.String && (len(v.Bytes()) > 0 && values.IsNumeric(v.Bytes()) || !s.isAssigned(index))
-	if v.Kind == values.String && !v.IsBinary() && !v.IsUTF8MB4() {
-		own, logged := eval.CollationInfo(r.variables.Connection), eval.CollationInfo(r.variables.LiteralCollation())
-		if own.ID != logged.ID {
-			// SET NAMES has run since PREPARE. A binding is read in the logged character set, so only the literal, with its
-			// introducer, keeps the characters and the type of a new column.
-			needed = needed && !s.needsType(v) && v.IsASCII() && own.CharMin == 1 && logged.CharMin == 1
-		} else if !needed && r.introducer(v) != "" { // an introducer selects the default collation
-			needed = own.ID != collation.DefaultOf(own.Charset) && !s.isAssigned(index)
-		}
+	if s.needsType(v) || v.IsTemporal() || r.losesCollation(v) && !s.isAssigned(index) ||
+		s.DerivesTypes && v.Kind == values.String && (len(v.Bytes()) > 0 && values.IsNumeric(v.Bytes()) || !s.isAssigned(index)) {
+		return &Binding{Value: *v}
 	}
-	if !needed {
-		return nil
+	return nil
+}
+
+// losesCollation reports whether a parameter's literal has an introducer, and so a default collation, in place of another
+// collation_connection.
+func (r *Recorder) losesCollation(v *values.Value) bool {
+	if v.Kind != values.String || v.IsBinary() {
+		return false
 	}
-	return &Binding{Value: *v}
+	charset := r.introducer(v)
+	return charset != "" && collation.DefaultOf(charset) != r.variables.Connection
 }
 
 func (s *Statement) needsType(v *values.Value) bool {
@@ -140,7 +139,7 @@ func LoggedBindings(variables []binlog.UserVar, text []byte) (*Bindings, error) 
 	if at < 0 {
 		return nil, nil
 	}
-	var all Bindings
+	all := Bindings{Connection: listedConnection(variables)}
 	var edits []edit
 	in := varbin.NewReader(slices.Clip(variables[at].Value))
 	for in.Flags(&all.KeepsFractions, &all.KeepsBoundTypes); in.More(); {

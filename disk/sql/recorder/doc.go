@@ -60,7 +60,7 @@
 //   - Statements with a procedure's variable that is NULL or whose type no literal has (DATE, FLOAT, ENUM, BIT, BINARY,
 //     JSON), with a temporal parameter, or with a variable or parameter that is an unsigned integer or a whole DECIMAL.
 //   - Under 8.4, statements with a bound string that is a number, or is not the whole new value of a column.
-//   - Statements with a bound string whose literal needs an introducer, which would lose collation_connection.
+//   - Statements with a bound string in an expression, if its literal needs an introducer, which loses collation_connection.
 //   - Statements of an XA branch.
 //   - CREATE TABLE … SELECT with parameters or a procedure's variables, or whose functions change a non-transactional table.
 //   - Statements of a session with its own div_precision_increment or default_week_format.

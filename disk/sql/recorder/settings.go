@@ -1,6 +1,7 @@
 package recorder
 
 import (
+	"bytes"
 	"fmt"
 	"maps"
 	"strings"
@@ -55,6 +56,20 @@ func (r *Recorder) appendExceededPacket(list []byte) []byte {
 		return list
 	}
 	return fmt.Appendf(list, " max_allowed_packet=%d", r.session.Limits.MaxAllowedPacket)
+}
+
+// connectionItem begins a list of its own, which is logged if SET NAMES has run since a statement was parsed. The query
+// event then has the collation of the literals, and the list has the name of collation_connection.
+const connectionItem = "collation_connection="
+
+// listedConnection returns the collation that follows connectionItem, or 0.
+func listedConnection(variables []binlog.UserVar) uint16 {
+	for _, v := range variables {
+		if name, ok := bytes.CutPrefix(v.Value, []byte(connectionItem)); ok && v.Name == settingsVariable {
+			return collation.ByName(string(name))
+		}
+	}
+	return 0
 }
 
 func appendSettings(dst []byte, h binlog.Header, list []byte) []byte {

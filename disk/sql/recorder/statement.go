@@ -78,7 +78,8 @@ func (r *Recorder) Begin(s *Statement) error {
 	}
 	create, _ := s.Tree.(*ast.CreateTable)
 	var more traits
-	if r.variables.LiteralCollation() != r.variables.Connection { // a query event has only the collation of the literals
+	hasTwoCharsets := r.variables.LiteralCollation() != r.variables.Connection
+	if hasTwoCharsets { // a query event has only the collation of the literals
 		more = unsafeSystemVariable
 	} else if r.variables.BinlogFormat == variables.FormatMixed && r.losesTypes(s, root) {
 		more = needsRows
@@ -93,6 +94,9 @@ func (r *Recorder) Begin(s *Statement) error {
 	u := &r.unit
 	u.query.Text = applyEdits(text, edits)
 	u.context = appendBindings(u.context, u.header, s.Locals != nil && s.Locals.KeepsFractions(), s.KeepsBoundTypes, text, edits)
+	if hasTwoCharsets {
+		u.context = appendSettings(u.context, u.header, []byte(" "+connectionItem+r.variables.Text("collation_connection")))
+	}
 	return err
 }
 
