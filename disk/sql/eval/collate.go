@@ -442,7 +442,7 @@ func narrowedText(e Expression) Expression {
 	}
 	_, rules, _ := strings.Cut(CollationInfo(t.Collation).Name, "_") // the strings may also be compared with each other
 	r := NewCharsetConversion(e, cmp.Or(collation.ByName("utf8mb4_"+rules), collation.DefaultOf("utf8mb4"))).(*charsetConversion)
-	r.keepsNumber = !IsDynamic(e) // a user variable needs EvalString, and never holds a member
+	r.keepsNumber = t.Column == disk.TypeEnum || t.Column == disk.TypeSet
 	return r
 }
 

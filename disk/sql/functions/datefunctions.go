@@ -544,7 +544,7 @@ func (c *Call) addsInterval() bool { return c.name == "date_add_interval" || c.n
 // addTimeAsNumber evaluates such a call in numeric context. The result is the temporal value, not the numeric
 // prefix of its string.
 func (c *Call) addTimeAsNumber(ctx *eval.Context) values.Value {
-	v := c.Eval(ctx)
+	v := ctx.EvalForParsing(c)
 	if v.IsNull() {
 		return v
 	}
