@@ -131,9 +131,8 @@ func (b *Batch) AddWhole(it slab.Item, stamp uint64) (size int) {
 // packedMost is the maximum size of one part of a container.
 const packedMost = 256 << 20
 
-// changePartsMax is the maximum size of a container's change, in units of packedMost. It keeps a record below the 1 GiB
-// that a replica accepts. A lower limit would more often log a container that is much larger than its change.
-const changePartsMax = 3
+// changePartsMax is the maximum size of a container's change, in units of packedMost.
+const changePartsMax = slab.ChangeBytesMax / packedMost
 
 // Size returns the total size of the records in bytes.
 func (b *Batch) Size() (n int64) {

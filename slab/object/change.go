@@ -99,7 +99,10 @@ func (c *container) logDrop(q *sequence, p place, count int) {
 		step = stepDropSide
 	}
 	for i := q.iterate(q.rank(p), count, false); i.Next(); {
-		c.steps = q.appendKey(append(c.steps, step), i.p)
+		if c.steps = q.appendKey(append(c.steps, step), i.p); len(c.steps) > c.s.shared.changeMax {
+			c.logsSteps, c.steps = false, nil // a short request can remove gigabytes, which must not be copied to the heap
+			return
+		}
 	}
 }
 
@@ -127,7 +130,7 @@ func (c *container) trimmed(last ID) {
 	}
 }
 
-// change returns the container's recorded change, or nil if changes are not logged.
+// change returns the container's recorded change, or nil if changes are not logged or the change was too large.
 func (c *container) change() []byte {
 	if !c.logsSteps {
 		return nil

@@ -319,3 +319,29 @@ func FuzzRestore(f *testing.F) {
 		s.Unlock()
 	})
 }
+
+// The log writes the whole container for an effect without a change.
+func TestLargeRemovalIsNotRecorded(t *testing.T) {
+	s, log := recorded(t)
+	s.shared.changeMax = 1000
+	name := []byte("z")
+	for _, step := range []struct {
+		added, removed int
+		isRecorded     bool
+	}{{1000, 0, true}, {1, 900, false}, {1, 10, true}} {
+		s.Lock(name, now)
+		z, err := s.EditSortedSet(name)
+		must(t, err)
+		if step.removed > 0 {
+			z.DeleteRange(0, step.removed)
+		}
+		for i := range step.added {
+			_, err = z.Put(fmt.Append(nil, step.removed, i), 1)
+			must(t, err)
+		}
+		s.Unlock()
+		if last := log.changes[len(log.changes)-1]; last.Packed != step.isRecorded || !last.Packed && last.Kind != slab.KindSet {
+			t.Errorf("%+v: effect of kind %d, with a change: %v", step, last.Kind, last.Packed)
+		}
+	}
+}

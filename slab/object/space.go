@@ -26,13 +26,14 @@ type Shared struct {
 	rules     atomic.Pointer[Rules]
 	databases atomic.Pointer[[]uint16] // the database mapping; nil: the identity
 	ids       atomic.Uint32            // the last id given to a container with nodes
+	changeMax int                      // slab.ChangeBytesMax; tests lower it
 
 	ExpiredFields atomic.Int64 // how many hash fields were removed because they had expired
 }
 
 // NewShared returns a Shared with DefaultRules.
 func NewShared() *Shared {
-	x := new(Shared)
+	x := &Shared{changeMax: slab.ChangeBytesMax}
 	x.SetRules(DefaultRules)
 	x.ids.Store(rand.Uint32()) // avoids the ids of containers that survived a restart
 	return x
