@@ -158,19 +158,21 @@ func (r *replicator) runLogged(q *applier.Statement, bound *recorder.Bindings) (
 		text, parameters, r.session.calls.locals = bound.Text, bound.Parameters, localsOf(bound)
 		defer func() { r.session.calls.locals = nil }()
 		defer r.session.evalSession.KeepBoundTypes(r.session.evalSession.KeepBoundTypes(bound.KeepsBoundTypes))
-		if v := r.session.variables; bound.Connection != 0 { // setContext resets the collation for the next statement
-			parsedIn := v.Dialect()
-			if err := r.setNumber("collation_connection", uint64(v.Connection), uint64(bound.Connection)); err != nil {
-				return err
-			}
-			defer swapDialect(r.session, swapDialect(r.session, parsedIn))
-		}
-	} else if statement, literals := r.session.lookupParseCache(text); statement != nil {
-		if run, err := r.admit(q, statement); !run || err != nil {
-			r.session.parseCache.releaseLiterals()
+	}
+	if connection := recorder.ListedConnection(q.UserVars); connection != 0 { // setContext resets it for the next statement
+		parsedIn := r.session.variables.Dialect()
+		if err := r.setNumber("collation_connection", uint64(r.session.variables.Connection), uint64(connection)); err != nil {
 			return err
 		}
-		return r.session.runCached(statement, text, literals, results.Discard{})
+		defer swapDialect(r.session, swapDialect(r.session, parsedIn))
+	} else if bound == nil {
+		if statement, literals := r.session.lookupParseCache(text); statement != nil {
+			if run, err := r.admit(q, statement); !run || err != nil {
+				r.session.parseCache.releaseLiterals()
+				return err
+			}
+			return r.session.runCached(statement, text, literals, results.Discard{})
+		}
 	}
 	dialect := r.session.parserOptions()
 	dialect.NoPlaceholders = parameters == nil

@@ -34,9 +34,8 @@ type Bindings struct {
 	Text            []byte // with the names and placeholders put back
 	Locals          []Binding
 	Parameters      []values.Value
-	KeepsFractions  bool   // see Locals
-	KeepsBoundTypes bool   // see eval.Session
-	Connection      uint16 // the collation of the parameters; 0: that of the query event
+	KeepsFractions  bool // see Locals
+	KeepsBoundTypes bool // see eval.Session
 }
 
 // bindLocal returns nil if the statement has the same result once a literal has replaced a variable.
@@ -139,7 +138,7 @@ func LoggedBindings(variables []binlog.UserVar, text []byte) (*Bindings, error) 
 	if at < 0 {
 		return nil, nil
 	}
-	all := Bindings{Connection: listedConnection(variables)}
+	var all Bindings
 	var edits []edit
 	in := varbin.NewReader(slices.Clip(variables[at].Value))
 	for in.Flags(&all.KeepsFractions, &all.KeepsBoundTypes); in.More(); {

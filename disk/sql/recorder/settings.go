@@ -62,8 +62,8 @@ func (r *Recorder) appendExceededPacket(list []byte) []byte {
 // event then has the collation of the literals, and the list has the name of collation_connection.
 const connectionItem = "collation_connection="
 
-// listedConnection returns the collation that follows connectionItem, or 0.
-func listedConnection(variables []binlog.UserVar) uint16 {
+// ListedConnection returns the collation_connection of a logged statement, or 0 if it is that of the query event.
+func ListedConnection(variables []binlog.UserVar) uint16 {
 	for _, v := range variables {
 		if name, ok := bytes.CutPrefix(v.Value, []byte(connectionItem)); ok && v.Name == settingsVariable {
 			return collation.ByName(string(name))

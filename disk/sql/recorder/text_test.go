@@ -282,8 +282,9 @@ func TestParametersKeepTheirCollation(t *testing.T) {
 // A query event names the character set of the literals, which is no longer that of the parameters.
 func TestParametersAfterSetNames(t *testing.T) {
 	for _, statement := range []string{"INSERT INTO t VALUES (1, LOWER(?))", "INSERT INTO t VALUES (''é'', LOWER(?))", "INSERT INTO t VALUES (''é'', COLLATION(?))",
-		"CREATE TABLE u SELECT ''é'' n, ? v", "CREATE TABLE u SELECT ''é'' n, ? + 1 v"} {
-		for _, settings := range []string{"NAMES utf8, @a = _utf8 x'C3A961'", "NAMES utf8mb4 COLLATE utf8mb4_bin, @a = '9007199254740993'", "character_set_connection = ucs2, @a = '1'"} {
+		"INSERT INTO t VALUES (''é'', CONCAT(HEX(CONCAT(1)), HEX(171) = LOWER(HEX(171)), ? IS NULL))", "CREATE TABLE u SELECT ''é'' n, ? v", "CREATE TABLE u SELECT ''é'' n, ? + 1 v"} {
+		for _, settings := range []string{"NAMES utf8, @a = _utf8 x'C3A961'", "NAMES utf8mb4 COLLATE utf8mb4_bin, @a = '9007199254740993'", "character_set_connection = ucs2, @a = '1'",
+			"NAMES utf8 COLLATE utf8_bin, @a = NULL"} {
 			expectReplayedByBoth(t, "CREATE TABLE t (n TEXT, v TEXT) CHARSET utf8; SET binlog_format = STATEMENT, sql_mode = '', NAMES latin1",
 				"PREPARE s FROM '"+statement+"'; SET "+settings+"; EXECUTE s USING @a", "SET NAMES latin1; INSERT INTO t VALUES ('later', COLLATION('a'))")
 		}

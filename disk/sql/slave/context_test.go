@@ -24,3 +24,22 @@ func TestListedSettingsApplyToOneStatement(t *testing.T) {
 		t.Error(have)
 	}
 }
+
+func TestListedConnectionAppliesToOneStatement(t *testing.T) {
+	log := newMasterLog(1, 1000)
+	log.query("CREATE TABLE t (v TEXT)")
+	log.add(binlog.AppendUserVar(nil, header, &binlog.UserVar{Name: "panda_settings", Collation: 8, Value: []byte("collation_connection=utf16_bin")}))
+	for range 2 {
+		log.add(binlog.AppendQuery(nil, header, &binlog.Query{Schema: "d", ClientCharset: 8, ConnectionCollation: 8, ServerCollation: 8,
+			Text: []byte("INSERT INTO t VALUES (CONCAT(HEX('a'), ':', HEX(CONCAT(1))))")}))
+	}
+	log.counter[log.end] = 1
+	n := newNode(t, diotest.New(), log)
+	n.start()
+	if err := n.catchUp(); err != nil {
+		t.Fatal(err)
+	}
+	if have := n.run("SELECT GROUP_CONCAT(v ORDER BY v) FROM d.t"); have != "61:0031,61:31" {
+		t.Error(have)
+	}
+}
