@@ -389,7 +389,7 @@ func fractionalTimeDiff(c *Call, ctx *eval.Context) values.Value {
 }
 
 func addFractionalTime(c *Call, ctx *eval.Context, sign int64) values.Value {
-	x, kind := c.Args[0].Eval(ctx), c.typ.TemporalKind()
+	x, kind := ctx.EvalForParsing(c.Args[0]), c.typ.TemporalKind()
 	x = ctx.ToFractional(&x, kind, disk.FractionMax)
 	span, spanKind, ok := c.evalAsMicros(ctx, 1)
 	if x.IsNull() || !ok || spanKind != values.Time {
