@@ -14,7 +14,7 @@ const (
 	KindFlush                  // an item that FlushAll had invalidated was removed
 	KindMark                   // the item's marks and CAS token changed; its value did not
 	KindChange                 // parts of the item's value changed; see Effect.Change
-	KindPart                   // in snapshots only: the next part of an object whose KindSet had the same stamp
+	KindPart                   // the next part of an object whose KindSet had the same stamp
 	KindGone                   // a client removed a key that is not in this store; Effect.Change holds the key
 )
 

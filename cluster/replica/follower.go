@@ -3,6 +3,7 @@ package replica
 import (
 	"context"
 	"encoding/binary"
+	"math"
 	"net"
 	"slices"
 	"strings"
@@ -15,7 +16,7 @@ import (
 )
 
 const (
-	frameBytes          = 64 << 10 // the receiving loop applies this much in about 0.3 ms; a single record may be longer
+	frameBytes          = 64 << 10 // the receiving loop applies this much in about 0.3 ms; a single record or container may be longer
 	copyBytes           = 16 << 10 // frames of a sync are smaller, so that they delay clients less
 	flightMax           = 4 << 20  // limit on unacknowledged bytes
 	waitingMax          = 64 << 20 // limit on the bytes queued for an unreachable node, excluding the longest value; beyond this limit, the node needs a full copy
@@ -83,11 +84,16 @@ func (f *follower) reconnect() {
 }
 
 // add appends a change to the frame being built.
-func (f *follower) add(record []byte) { f.addAs(f.sender.epoch, record) }
+func (f *follower) add(record []byte) { f.addAs(f.sender.epoch, record, false) }
 
-// addAs is like `add`, but for a change that was made under the table of the given epoch.
-func (f *follower) addAs(epoch uint64, record []byte) {
-	f.append(frameRecords, 0, epoch, record, frameBytes)
+// addAs is like `add`, but for a change that was made under the table of the given epoch. If the next record is another
+// part of the same container, the frame stays open. A failover between two frames would truncate the container.
+func (f *follower) addAs(epoch uint64, record []byte, hasNextPart bool) {
+	most := frameBytes
+	if hasNextPart {
+		most = math.MaxInt
+	}
+	f.append(frameRecords, 0, epoch, record, most)
 }
 
 // addSyncRecord is like `add`, but for a record of a sync round (frameItems or frameMissed). No other node waits for

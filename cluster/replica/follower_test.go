@@ -133,6 +133,21 @@ func TestPartsOfAContainer(t *testing.T) {
 	}
 }
 
+// TestContainerIsSentInOneFrame checks that a replica has all parts of a container or none when its owner dies.
+func TestContainerIsSentInOneFrame(t *testing.T) {
+	a := newAway(t, 1<<20)
+	var container []byte
+	for _, kind := range []record.Kind{record.KindSet, record.KindPart, record.KindPart} {
+		container = record.Append(container, &record.Record{Kind: kind, Stamp: 3<<slotBits | 7, Key: []byte("a"), Value: make([]byte, frameBytes)})
+	}
+	next := record.Append(nil, &record.Record{Kind: record.KindDelete, Stamp: 4<<slotBits | 7, Key: []byte("b")})
+	a.sender.send(slices.Concat(container, next))
+	frames := a.gone.unacked()
+	if n := len(frames); n < 2 || !bytes.Equal(frames[n-2][frameHead:], container) || !bytes.Equal(frames[n-1][frameHead:], next) {
+		t.Errorf("%d frames, want one for the container and one for the next change", n)
+	}
+}
+
 // TestLeftNodeStopsReplicating makes a node leave a cluster whose other nodes are gone. The node must send them nothing more, and
 // no reply may wait for them.
 func TestLeftNodeStopsReplicating(t *testing.T) {

@@ -28,7 +28,7 @@ const (
 	voterTimeout = 5 * time.Second
 
 	// longGroupMax is the size of one group that may be queued on top of queueMax. It covers Redis's longest value, and
-	// with one owner the group's frame stays below link.LengthMax.
+	// a frame with the whole group stays below link.LengthMax.
 	longGroupMax = 768 << 20
 
 	// silentMax is how long a new owner waits for a silent old owner. It is longer than the old owner's lease. If the

@@ -203,7 +203,8 @@ func (snd *sender) send(records []byte) {
 		}
 		return a.from - b.from // keep the parts of a container in their original order
 	})
-	for _, c := range snd.changes {
+	for i, c := range snd.changes {
+		hasNextPart := i+1 < len(snd.changes) && snd.changes[i+1].order == c.order
 		slot, epoch := c.order>>(64-slotBits), snd.epoch
 		if snd.leaving != nil && snd.leaving[slot] != 0 { // send the old epoch, so that the next owner can reject the change if it did not wait for the release
 			epoch = snd.leaving[slot]
@@ -212,7 +213,7 @@ func (snd *sender) send(records []byte) {
 		for _, f := range g.followers {
 			changed := f.lastChange
 			f.longest = max(f.longest, len(records)) // the follower cannot acknowledge anything until the group is queued
-			if f.addAs(epoch, records[c.from:c.to]); snd.isSyncing(f, uint16(slot)) {
+			if f.addAs(epoch, records[c.from:c.to], hasNextPart); snd.isSyncing(f, uint16(slot)) {
 				f.lastChange = changed // no reply waits for a replica that is still syncing
 			}
 		}

@@ -32,7 +32,7 @@ const (
 	KindMark  Kind = 9 // the item's stamp, CAS token and bits changed; its value did not
 	// KindChange describes changes to parts of the value. Its type is always TypePacked.
 	KindChange Kind = 10
-	// KindPart continues the value that a KindSet with the same stamp began. It is used in snapshots, with TypePacked.
+	// KindPart continues the value that a KindSet with the same stamp began. It has TypePacked.
 	KindPart Kind = 11
 	// KindDiscard removes all items and flush marks of some slots, whose later records carry another store's sequences.
 	// Value has a mark with sequence 0 for each slot. Only the log of a replica has such records.
