@@ -63,9 +63,9 @@ func (h *Handle) RemoveEmptyObjects() (removed []Key) {
 // Number returns the Handle's loop number.
 func (h *Handle) Number() int { return h.id }
 
-// ChangeBytesMax is the size above which a container is logged whole, in parts, in place of its change. It keeps a record
-// below the 1 GiB that a replica accepts. A lower limit would more often log a container that is much larger than its change.
-const ChangeBytesMax = 768 << 20
+// ChangeBytesMax is the size above which a container is logged whole, in parts, in place of its change. It is the size of
+// the longest record. A lower limit would more often log a container that is much larger than its change.
+const ChangeBytesMax = 3 << 30
 
 // Changed records one effect for all modifications to the object that Find returned. The parameter `change` describes
 // them in the format of Objects.Restore, or is nil if they were not recorded.

@@ -132,7 +132,7 @@ func TestCutIsWokenByEveryHolderOfTheLock(t *testing.T) {
 // TestWholeObject checks that a container's effect is logged as the whole container, in parts, if its change is missing
 // or too large.
 func TestWholeObject(t *testing.T) {
-	large := make([]byte, 2000)
+	large := make([]byte, 500*changePartsMax+1)
 	t.Run("missing change", func(t *testing.T) { expectWholeObjects(t, slab.KindSet, nil) })
 	t.Run("large container", func(t *testing.T) { expectWholeObjects(t, slab.KindSet, large) })
 	t.Run("large change", func(t *testing.T) { expectWholeObjects(t, slab.KindChange, large) })

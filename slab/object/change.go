@@ -98,8 +98,12 @@ func (c *container) logDrop(q *sequence, p place, count int) {
 	if q == &c.side {
 		step = stepDropSide
 	}
+	most := c.s.shared.changeMax
+	if count > q.len()-count { // the remaining entries are cheaper to log
+		most /= 4
+	}
 	for i := q.iterate(q.rank(p), count, false); i.Next(); {
-		if c.steps = q.appendKey(append(c.steps, step), i.p); len(c.steps) > c.s.shared.changeMax {
+		if c.steps = q.appendKey(append(c.steps, step), i.p); len(c.steps) > most {
 			c.logsSteps, c.steps = false, nil // a short request can remove gigabytes, which must not be copied to the heap
 			return
 		}

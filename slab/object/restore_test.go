@@ -328,7 +328,7 @@ func TestLargeRemovalIsNotRecorded(t *testing.T) {
 	for _, step := range []struct {
 		added, removed int
 		isRecorded     bool
-	}{{1000, 0, true}, {1, 900, false}, {1, 10, true}} {
+	}{{1000, 0, true}, {1, 100, true}, {1, 400, false}, {1, 402, false}, {1, 90, false}, {1, 10, true}} { // a removed member takes 6 to 8 bytes
 		s.Lock(name, now)
 		z, err := s.EditSortedSet(name)
 		must(t, err)
