@@ -390,7 +390,7 @@ func (s *redisSession) lacksKeys() bool {
 func coversAllKeys(name string) bool {
 	switch name {
 	case "scan", "keys", "dbsize", "randomkey", "sync", "psync", "flushall", "flushdb",
-		"eval", "eval_ro", "evalsha", "evalsha_ro", "fcall", "fcall_ro":
+		"cluster|countkeysinslot", "cluster|getkeysinslot", "eval", "eval_ro", "evalsha", "evalsha_ro", "fcall", "fcall_ro":
 		return true
 	}
 	return false

@@ -80,6 +80,7 @@ func TestRedisClusterClientsAreRedirected(t *testing.T) {
 	r.nodes[1].incomplete.Store(true)
 	c.expect(lines("SCAN 0", "DBSIZE", "PING"), redisLater+redisLater+lines("+PONG"))
 	c.expect(lines("RANDOMKEY", `EVAL "return redis.call('DBSIZE')" 0`, "FCALL f 0"), redisLater+redisLater+redisLater)
+	c.expect(lines("CLUSTER COUNTKEYSINSLOT 1", "CLUSTER GETKEYSINSLOT 1 10"), redisLater+redisLater)
 }
 
 func TestRedisClientCachingEndsWithAnyRequest(t *testing.T) {
