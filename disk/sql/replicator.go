@@ -161,7 +161,7 @@ func (r *replicator) runLogged(q *applier.Statement, bound *recorder.Bindings) (
 	}
 	if connection := recorder.ListedConnection(q.UserVars); connection != 0 { // setContext resets it for the next statement
 		parsedIn := r.session.variables.Dialect()
-		if err := r.setNumber("collation_connection", uint64(r.session.variables.Connection), uint64(connection)); err != nil {
+		if err := r.setNumber("collation_connection", uint64(r.session.variables.Connection), uint64(r.knownCollation(connection))); err != nil {
 			return err
 		}
 		defer swapDialect(r.session, swapDialect(r.session, parsedIn))
