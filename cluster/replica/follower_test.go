@@ -133,7 +133,7 @@ func TestPartsOfAContainer(t *testing.T) {
 	}
 }
 
-// TestContainerIsSentInOneFrame checks that a replica has all parts of a container or none when its owner dies.
+// TestContainerIsSentInOneFrame checks that a replica has received all parts of a container or none when its owner dies.
 func TestContainerIsSentInOneFrame(t *testing.T) {
 	a := newAway(t, 1<<20)
 	var container []byte

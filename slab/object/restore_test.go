@@ -345,3 +345,27 @@ func TestLargeRemovalIsNotRecorded(t *testing.T) {
 		}
 	}
 }
+
+// SPOP and ZREM remove their members one at a time.
+func TestManySingleRemovalsAreNotRecorded(t *testing.T) {
+	s, log := recorded(t)
+	s.shared.changeMax = 1000
+	name := []byte("z")
+	for _, removes := range []bool{false, true} {
+		s.Lock(name, now)
+		z, err := s.EditSortedSet(name)
+		must(t, err)
+		for i := range 100 {
+			if member := fmt.Appendf(nil, "m%03d", i); !removes {
+				_, err = z.Put(member, 1)
+				must(t, err)
+			} else if i < 60 {
+				z.Delete(member)
+			}
+		}
+		s.Unlock()
+	}
+	if last := log.changes[len(log.changes)-1]; last.Packed || last.Kind != slab.KindSet {
+		t.Errorf("effect of kind %d, with a change: %v", last.Kind, last.Packed)
+	}
+}
