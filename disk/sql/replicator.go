@@ -303,22 +303,8 @@ func (r *replicator) setNumber(name string, have, want uint64) error {
 	return err
 }
 
-// knownCollation maps a collation of a newer server to a known one of the same character set. It returns other IDs
-// unchanged.
 func (r *replicator) knownCollation(id uint16) uint16 {
-	const mariaNoPad, binary0900 = 1024, 309
-	switch {
-	case collation.Exists(r.session.evalSession.Personality, id):
-	case id == binary0900:
-		return collation.ByName("utf8mb4_bin")
-	case id == 246, id == 247, id >= 255 && id <= 323, id >= 608 && id <= 610, id >= 2304 && id < 2560:
-		return collation.DefaultOf("utf8mb4")
-	case id >= 576 && id <= 578, id >= 2048 && id < 2304:
-		return collation.DefaultOf("utf8")
-	case id > mariaNoPad && id < mariaNoPad+256:
-		return id - mariaNoPad
-	}
-	return id
+	return collation.Nearest(r.session.evalSession.Personality, id)
 }
 
 func (r *replicator) setCollations(q *binlog.Query) (err error) {

@@ -33,15 +33,15 @@ func TestListedConnectionAppliesToOneStatement(t *testing.T) {
 		log.add(binlog.AppendQuery(nil, header, &binlog.Query{Schema: "d", ClientCharset: 8, ConnectionCollation: 8, ServerCollation: 8,
 			Text: []byte("INSERT INTO t VALUES (CONCAT(HEX('a'), ':', HEX(CONCAT(1))))")}))
 	}
-	log.add(binlog.AppendUserVar(nil, header, &binlog.UserVar{Name: "panda_settings", Collation: 8, Value: []byte("collation_connection=utf8mb4_0900_ai_ci")}))
-	log.query("INSERT INTO t VALUES (CHARSET(CONCAT(1)))") // MySQL 5.5 lacks this collation
+	log.add(binlog.AppendUserVar(nil, header, &binlog.UserVar{Name: "panda_settings", Collation: 8, Value: []byte("collation_connection=utf8mb4_0900_as_cs")}))
+	log.query("INSERT INTO t VALUES (COLLATION(CONCAT(1)))") // MySQL 5.5 lacks this collation
 	log.counter[log.end] = 1
 	n := newNode(t, diotest.New(), log)
 	n.start()
 	if err := n.catchUp(); err != nil {
 		t.Fatal(err)
 	}
-	if have := n.run("SELECT GROUP_CONCAT(v ORDER BY v) FROM d.t"); have != "61:0031,61:31,utf8mb4" {
+	if have := n.run("SELECT GROUP_CONCAT(v ORDER BY v) FROM d.t"); have != "61:0031,61:31,utf8mb4_bin" {
 		t.Error(have)
 	}
 }
