@@ -99,7 +99,7 @@ func (c *container) logDrop(q *sequence, p place, count int) {
 		step = stepDropSide
 	}
 	most := c.s.shared.changeMax
-	if c.elements > q.len()-count { // fewer entries remain than the command has changed, so they are cheaper to log
+	if max(count, c.elements) > q.len()-count { // fewer entries remain than the command has changed, so they are cheaper to log
 		most /= 4
 	}
 	for i := q.iterate(q.rank(p), count, false); i.Next(); {

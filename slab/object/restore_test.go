@@ -369,3 +369,30 @@ func TestManySingleRemovalsAreNotRecorded(t *testing.T) {
 		t.Errorf("effect of kind %d, with a change: %v", last.Kind, last.Packed)
 	}
 }
+
+// A group's pending entries are in the side sequence, and do not count as elements.
+func TestRemovalOfLargeGroupIsNotRecorded(t *testing.T) {
+	s, log := recorded(t)
+	s.shared.changeMax = 10_000
+	name := []byte("s")
+	for _, removes := range []bool{false, true} {
+		s.Lock(name, now)
+		stream, err := s.EditStream(name)
+		must(t, err)
+		if removes {
+			stream.Group(name).Destroy()
+		} else {
+			g, err := stream.MakeGroup(name, ID{}, 0)
+			must(t, err)
+			c := Consumer{Name: name}
+			must(t, g.SaveConsumer(&c))
+			for i := range uint64(100) { // their removal takes about 5,000 bytes
+				must(t, g.Deliver(c, Pending{ID: ID{1, i}}))
+			}
+		}
+		s.Unlock()
+	}
+	if last := log.changes[len(log.changes)-1]; last.Packed || last.Kind != slab.KindSet {
+		t.Errorf("effect of kind %d, with a change: %v", last.Kind, last.Packed)
+	}
+}
