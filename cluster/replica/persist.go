@@ -25,12 +25,12 @@ func (r *Replicator) logApplied(lists ...[]byte) {
 
 // logRefused logs what a loop has changed before it failed to apply the records. This node may become the owner before
 // it gets a full copy. Its own changes then build on the keys in memory, and recovery must arrive at the same keys.
-func (r *Replicator) logRefused(loop int, records []byte) {
+func (r *Replicator) logRefused(loop int, records []byte, failed *record.Record) {
 	if !r.env.HasLog {
 		return
 	}
-	applied, failed := r.loops[loop].players.Applied(records)
-	r.logApplied(r.appendRefusedKey(applied, loop, &failed)) // one call, so that a crash leaves all parts of a container or none
+	applied := r.loops[loop].players.Applied(records)
+	r.logApplied(r.appendRefusedKey(applied, loop, failed)) // one call, so that a crash leaves all parts of a container or none
 }
 
 // appendRefusedKey appends the records that describe what a failed change has done to its key.

@@ -308,9 +308,10 @@ func (s *session) applyRecords(kind byte, b []byte, nowMS int64) (lost int, err 
 	s.r.env.Stream.BeginApply()
 	defer s.r.env.Stream.EndApply()
 	if err := l.players.Play(f.records, true); err != nil {
-		s.r.logRefused(s.loop, f.records)
+		failed := l.players.Failed(f.records)
+		s.r.logRefused(s.loop, f.records, &failed)
 		if kind != frameItems {
-			s.r.noteTorn(f.records)
+			s.r.noteTorn(f.records, &failed)
 		}
 		return 0, err
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"maps"
+	"math"
 	"slices"
 	"time"
 
@@ -19,14 +20,18 @@ import (
 // tornPollEvery is how often a node with a torn frame checks who the owner is.
 const tornPollEvery = 20 * time.Millisecond
 
+// needsFullCopy replaces the stamp of a slot that repeated records cannot repair. A container takes the stamp of a change
+// even if it has only a part of the change, so it ignores the change when it is repeated.
+const needsFullCopy = math.MaxUint64
+
 // A tornFrame describes changes of which this node may have applied only some.
 type tornFrame struct {
 	owner route.NodeID      // the owner at that time
 	last  map[uint16]uint64 // the stamp of each slot's last change, until the slot is repaired; guarded by applyMu
 }
 
-// noteTorn records that records could not be applied. applyMu is held.
-func (r *Replicator) noteTorn(records []byte) {
+// noteTorn records that records could not be applied, because one of them has failed. applyMu is held.
+func (r *Replicator) noteTorn(records []byte, failed *record.Record) {
 	table := r.env.Router.Load()
 	if !r.OneOwner() || table == nil {
 		return
@@ -41,6 +46,9 @@ func (r *Replicator) noteTorn(records []byte) {
 		_, stamp, n := record.Peek(records)
 		slot := uint16(stamp & slotMask)
 		t.last[slot], records = max(t.last[slot], stamp), records[n:]
+	}
+	if failed.Kind == record.KindChange {
+		t.last[uint16(failed.Stamp&slotMask)] = needsFullCopy
 	}
 }
 

@@ -55,6 +55,21 @@ func newTorn(t *testing.T, torn route.NodeID, yieldErr error, row ...route.NodeI
 	return all, asked
 }
 
+// repeatPartOfChange sends a hash a change whose second step fails, and then the whole change, which the hash ignores.
+func repeatPartOfChange(t *testing.T, n *node) {
+	send := func(kind record.Kind, seq uint64, steps ...byte) string {
+		r := &record.Record{Kind: kind, Type: record.TypePacked, Stamp: seq<<slotBits | uint64(slotOfA), Key: []byte("{a}h"), Value: append([]byte{byte(object.TypeHash), 0}, steps...)}
+		return play(n.Replicator, frameOf(frameRecords, 1, record.Append(nil, r)), 1<<20)
+	}
+	const put = byte(object.PutEntry)
+	created := send(record.KindSet, 3, put, 1, 'a', 1, 'v')
+	failed := send(record.KindChange, 4, put, 1, 'b', 1, 'v', 0xff)
+	repeated := send(record.KindChange, 4, put, 1, 'b', 1, 'v', put, 1, 'c', 1, 'v')
+	if created != replyApplied || failed == replyApplied || repeated != replyApplied {
+		t.Fatalf("the replies are %q, %q and %q", created, failed, repeated)
+	}
+}
+
 func TestReplicaWithPartOfAFrame(t *testing.T) {
 	for _, c := range []struct {
 		name       string
@@ -62,6 +77,7 @@ func TestReplicaWithPartOfAFrame(t *testing.T) {
 		row        []route.NodeID
 		yieldErr   error
 		isRepaired bool
+		hasPart    bool // a container has a part of a later change
 		asks       string
 		serves     bool
 	}{
@@ -70,11 +86,16 @@ func TestReplicaWithPartOfAFrame(t *testing.T) {
 		{name: "it is the last copy", torn: 2, row: []route.NodeID{1, 2}, serves: true},
 		{name: "the voter is older", torn: 2, row: []route.NodeID{1, 2, 3}, yieldErr: errors.ErrUnsupported, asks: "yield", serves: true},
 		{name: "the frame was repeated", torn: 2, row: []route.NodeID{1, 2, 3}, isRepaired: true, serves: true},
+		{name: "a partly applied change was repeated", torn: 2, row: []route.NodeID{1, 2, 3}, isRepaired: true, hasPart: true, asks: "yield"},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			all, asked := newTorn(t, c.torn, c.yieldErr, c.row...)
-			if n := all.list[c.torn]; c.isRepaired {
+			n := all.list[c.torn]
+			if c.isRepaired {
 				play(n.Replicator, frameOf(frameRecords, 1, set(n.store, 2, "a", "whole")), 1<<20)
+			}
+			if c.hasPart {
+				repeatPartOfChange(t, n)
 			}
 			next := all.state.Clone()
 			next.MarkDown(1)

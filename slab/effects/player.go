@@ -142,16 +142,22 @@ func (p *Players) Play(records []byte, sorted bool) error {
 	return p.playAll(records, sorted)
 }
 
-// Applied describes a Play that has failed. It takes the same records, and returns those that were applied and the one
-// that was next. The Players must have one handle, and each record must change a key.
-func (p *Players) Applied(records []byte) (applied []byte, next record.Record) {
+// Applied describes a Play that has failed. It takes the same records, and returns those that were applied.
+// The Players must have one handle, and each record must change a key.
+func (p *Players) Applied(records []byte) (applied []byte) {
 	q := &p.players[0]
 	for _, place := range q.inOrder[:q.done] {
 		_, _, n := record.Peek(records[place.at:])
 		applied = append(applied, records[place.at:place.at+n]...)
 	}
-	next, _ = record.ParseChecked(records[q.inOrder[q.done].at:])
-	return applied, next
+	return applied
+}
+
+// Failed is like Applied, but returns the record at which Play has stopped.
+func (p *Players) Failed(records []byte) record.Record {
+	q := &p.players[0]
+	r, _ := record.ParseChecked(records[q.inOrder[q.done].at:])
+	return r
 }
 
 func (p *Players) clear() {
