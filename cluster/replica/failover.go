@@ -156,6 +156,9 @@ func (r *Replicator) reconcile(ctx context.Context, s *topology.State, slots *sl
 	if !began {
 		return errStaleRound
 	}
+	if r.torn.Load() != nil && s.HasSuccessor() {
+		return errTorn
+	}
 	list, err := r.queryReplicas(ctx, s, slots, ask)
 	if err == nil && s.OneOwner {
 		err = r.collectDeliveries(ctx, s.Table.Epoch, list)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/pandabeardb/panda/slab"
 	"github.com/pandabeardb/panda/slab/effects"
+	"github.com/pandabeardb/panda/slab/effects/record"
 	"github.com/pandabeardb/panda/wire"
 )
 
@@ -310,8 +311,11 @@ func (s *session) applyRecords(kind byte, b []byte, nowMS int64) (lost int, err 
 	if err := l.players.Play(f.records, true); err != nil {
 		failed := l.players.Failed(f.records)
 		s.r.logRefused(s.loop, f.records, &failed)
+		if failed.Kind == record.KindChange {
+			s.r.halfApplied.add(uint16(failed.Stamp & slotMask))
+		}
 		if kind != frameItems {
-			s.r.noteTorn(f.records, &failed)
+			s.r.noteTorn(f.records)
 		}
 		return 0, err
 	}

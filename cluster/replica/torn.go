@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"maps"
-	"math"
 	"slices"
 	"time"
 
@@ -20,9 +19,8 @@ import (
 // tornPollEvery is how often a node with a torn frame checks who the owner is.
 const tornPollEvery = 20 * time.Millisecond
 
-// needsFullCopy replaces the stamp of a slot that repeated records cannot repair. A container takes the stamp of a change
-// even if it has only a part of the change, so it ignores the change when it is repeated.
-const needsFullCopy = math.MaxUint64
+// errTorn postpones a failover. Reconciling could drop the replica that has the whole frame, because it is ahead.
+var errTorn = errors.New("this node has only a part of some changes, and passes the slots on")
 
 // A tornFrame describes changes of which this node may have applied only some.
 type tornFrame struct {
@@ -30,8 +28,8 @@ type tornFrame struct {
 	last  map[uint16]uint64 // the stamp of each slot's last change, until the slot is repaired; guarded by applyMu
 }
 
-// noteTorn records that records could not be applied, because one of them has failed. applyMu is held.
-func (r *Replicator) noteTorn(records []byte, failed *record.Record) {
+// noteTorn records that records could not be applied. applyMu is held.
+func (r *Replicator) noteTorn(records []byte) {
 	table := r.env.Router.Load()
 	if !r.OneOwner() || table == nil {
 		return
@@ -46,9 +44,6 @@ func (r *Replicator) noteTorn(records []byte, failed *record.Record) {
 		_, stamp, n := record.Peek(records)
 		slot := uint16(stamp & slotMask)
 		t.last[slot], records = max(t.last[slot], stamp), records[n:]
-	}
-	if failed.Kind == record.KindChange {
-		t.last[uint16(failed.Stamp&slotMask)] = needsFullCopy
 	}
 }
 
@@ -71,7 +66,7 @@ func (r *Replicator) repairTorn(slot uint16) {
 func (r *Replicator) repairTornBy(records []byte) {
 	for t := r.torn.Load(); t != nil && len(records) > 0; {
 		_, stamp, n := record.Peek(records)
-		if slot := uint16(stamp & slotMask); t.last[slot] == stamp {
+		if slot := uint16(stamp & slotMask); t.last[slot] == stamp && !r.halfApplied.has(slot) {
 			r.repairTorn(slot)
 		}
 		records = records[n:]

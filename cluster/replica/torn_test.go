@@ -2,6 +2,7 @@ package replica
 
 import (
 	"context"
+	"encoding/binary"
 	"errors"
 	"slices"
 	"testing"
@@ -14,9 +15,9 @@ import (
 	"github.com/pandabeardb/panda/slab/object"
 )
 
-// newTorn returns a cluster at level one whose single owner, node 1, has sent two changes in one frame. The given node
+// newTorn returns a cluster whose single owner, node 1, has sent two changes in one frame. The given node
 // has applied only the first. Its requests to the voters arrive on the channel.
-func newTorn(t *testing.T, torn route.NodeID, yieldErr error, row ...route.NodeID) (*nodes, chan string) {
+func newTorn(t *testing.T, quorum bool, torn route.NodeID, yieldErr error, row ...route.NodeID) (*nodes, chan string) {
 	asked := make(chan string)
 	ask := func(ctx context.Context, what string) {
 		select {
@@ -25,11 +26,15 @@ func newTorn(t *testing.T, torn route.NodeID, yieldErr error, row ...route.NodeI
 		}
 	}
 	all := &nodes{t: t, list: map[route.NodeID]*node{}, configure: func(env *Env) {
-		env.Leased, env.Confirmed, env.Cut = nil, nil, nil
+		if !quorum {
+			env.Leased, env.Confirmed, env.Cut = nil, nil, nil
+		}
 		env.Yield = func(ctx context.Context) error { ask(ctx, "yield"); return yieldErr }
 		env.ReportStale = func(ctx context.Context, c *topology.Copy) error {
 			if c.From == 0 {
 				ask(ctx, "stale")
+			} else if quorum {
+				ask(ctx, "drop another replica")
 			}
 			return nil
 		}
@@ -55,19 +60,68 @@ func newTorn(t *testing.T, torn route.NodeID, yieldErr error, row ...route.NodeI
 	return all, asked
 }
 
-// repeatPartOfChange sends a hash a change whose second step fails, and then the whole change, which the hash ignores.
-func repeatPartOfChange(t *testing.T, n *node) {
-	send := func(kind record.Kind, seq uint64, steps ...byte) string {
-		r := &record.Record{Kind: kind, Type: record.TypePacked, Stamp: seq<<slotBits | uint64(slotOfA), Key: []byte("{a}h"), Value: append([]byte{byte(object.TypeHash), 0}, steps...)}
-		return play(n.Replicator, frameOf(frameRecords, 1, record.Append(nil, r)), 1<<20)
+const putEntry = byte(object.PutEntry)
+
+func hashRecord(kind record.Kind, seq uint64, steps ...byte) []byte {
+	value := append([]byte{byte(object.TypeHash), 0}, steps...)
+	return record.Append(nil, &record.Record{Kind: kind, Type: record.TypePacked, Stamp: seq<<slotBits | uint64(slotOfA), Key: []byte("{a}h"), Value: value})
+}
+
+// applyHalfOfChange sends a hash a change whose second step fails. It returns the change without the damage.
+func applyHalfOfChange(t *testing.T, r *Replicator, epoch uint64) (whole []byte) {
+	created := play(r, frameOf(frameRecords, epoch, hashRecord(record.KindSet, 3, putEntry, 1, 'a', 1, 'v')), 1<<20)
+	failed := play(r, frameOf(frameRecords, epoch, hashRecord(record.KindChange, 4, putEntry, 1, 'b', 1, 'v', 0xff)), 1<<20)
+	if created != replyApplied || failed == replyApplied {
+		t.Fatalf("the replies are %q and %q", created, failed)
 	}
-	const put = byte(object.PutEntry)
-	created := send(record.KindSet, 3, put, 1, 'a', 1, 'v')
-	failed := send(record.KindChange, 4, put, 1, 'b', 1, 'v', 0xff)
-	repeated := send(record.KindChange, 4, put, 1, 'b', 1, 'v', put, 1, 'c', 1, 'v')
-	if created != replyApplied || failed == replyApplied || repeated != replyApplied {
-		t.Fatalf("the replies are %q, %q and %q", created, failed, repeated)
+	return hashRecord(record.KindChange, 4, putEntry, 1, 'b', 1, 'v', putEntry, 1, 'c', 1, 'v')
+}
+
+// The owner repeats a frame on a new connection if the old one broke before the refusal arrived.
+func TestHalfAppliedChangeNeedsFullCopy(t *testing.T) {
+	r, store := newReceiver(t)
+	store.UseObjects(object.NewKeeper(store, object.NewShared(), 1))
+	whole := applyHalfOfChange(t, r, 0)
+	if got := play(r, frame(frameRecords, whole), 1<<20); got != errGap.Error() {
+		t.Errorf("the reply to the repeated change is %q", got)
 	}
+	var slots slotSet
+	slots.add(slotOfA)
+	reply := play(r, frame(frameQuery, r.appendRound(make([]byte, 8), 1, &slots)), 1<<20)
+	if seq := binary.LittleEndian.Uint64([]byte(reply[8*int(slotOfA):])); seq != seqUnknown {
+		t.Errorf("the replica reports the sequence %d", seq)
+	}
+	play(r, frame(frameReset, r.appendRound(nil, 2, &slots)), 1<<20)
+	if got := play(r, frame(frameRecords, set(store, 5, "a", "x")), 1<<20); got != replyApplied {
+		t.Errorf("the reply after a reset is %q", got)
+	}
+}
+
+// At level quorum, a new owner drops a replica that is ahead and cannot supply the difference.
+func TestTornOwnerKeepsWholeReplica(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		all, asked := newTorn(t, true, 2, nil, 1, 2, 3)
+		whole := all.list[3]
+		play(whole.Replicator, frameOf(frameRecords, 1, set(whole.store, 2, "a", "whole")), 1<<20)
+		whole.applyMu.Lock()
+		whole.backlog = backlog{}
+		whole.applyMu.Unlock()
+		all.failFirst()
+		<-time.After(3 * time.Second) // virtual time
+		for range 3 {
+			if got := <-asked; got != "yield" {
+				t.Fatalf("the node asks for %q", got)
+			}
+		}
+	})
+}
+
+// failFirst publishes the death of node 1.
+func (all *nodes) failFirst() {
+	next := all.state.Clone()
+	next.MarkDown(1)
+	next.Epoch++
+	all.publish(next)
 }
 
 func TestReplicaWithPartOfAFrame(t *testing.T) {
@@ -89,18 +143,18 @@ func TestReplicaWithPartOfAFrame(t *testing.T) {
 		{name: "a partly applied change was repeated", torn: 2, row: []route.NodeID{1, 2, 3}, isRepaired: true, hasPart: true, asks: "yield"},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			all, asked := newTorn(t, c.torn, c.yieldErr, c.row...)
+			all, asked := newTorn(t, false, c.torn, c.yieldErr, c.row...)
 			n := all.list[c.torn]
 			if c.isRepaired {
 				play(n.Replicator, frameOf(frameRecords, 1, set(n.store, 2, "a", "whole")), 1<<20)
 			}
 			if c.hasPart {
-				repeatPartOfChange(t, n)
+				whole := applyHalfOfChange(t, n.Replicator, 1)
+				if got := play(n.Replicator, frameOf(frameMissed, 1, append(make([]byte, 8), whole...)), 1<<20); got != replyApplied {
+					t.Fatal(got)
+				}
 			}
-			next := all.state.Clone()
-			next.MarkDown(1)
-			next.Epoch++
-			all.publish(next)
+			all.failFirst()
 			<-time.After(time.Second) // virtual time
 			got := ""
 			select {
