@@ -29,7 +29,7 @@ var decodingCalls = []struct{ call, same, a, b string }{
 	{"concat_ws(' ', convert_tz($a, $b, '+01:00'), from_unixtime($a), sec_to_time($a), makedate($a, $b), period_add($a, $b))", "", "2024-03-31 02:30:00", "Europe/Berlin"},
 	{"concat_ws(' ', cast($a as decimal(65, 30)), cast($a as unsigned), cast($a as time), cast($a as datetime), format($a, $b), round($a, $b))", "", "12.5e1", "2"},
 	{"concat_ws(' ', cast($a as decimal(65, 20)) * cast($b as decimal(40, 30)), cast($a as decimal(65, 20)) / cast($b as decimal(40, 30)), $a div $b)", "", "12.5", "-0.003"},
-	{"conv(conv($a, $b, 7), 7, 10)", "conv($a, abs($b), 10)", "zz", "36"},
+	{"conv(conv($a, $b, 7), 7, 10)", "conv($a, abs(cast($b as signed)), 10)", "zz", "36"},
 	{"from_base64(to_base64(from_base64($a)))", "from_base64($a)", "YWJj\nZA==", ""},
 	{"inet6_aton(inet6_ntoa(inet6_aton($a)))", "inet6_aton($a)", "::ffff:1.2.3.4", ""},
 	{"inet_aton(inet_ntoa(inet_aton($a)))", "inet_aton($a)", "10.5.9", ""},
