@@ -33,6 +33,11 @@ type ownership struct {
 	registeredIn atomic.Uint64
 	leftOver     atomicSlotSet // slots that a restarted process has not owned since it was registered
 
+	// halfApplied holds the slots in which a replicated change to a container has failed. The container has the change's
+	// stamp, so it ignores a repetition, and checksums show no difference. A slot stays in the set until it gets a full
+	// copy, or until this node inherits it and its data becomes the reference.
+	halfApplied atomicSlotSet
+
 	mu            sync.Mutex // guards the following fields
 	latest        *topology.State
 	published     *topology.State   // set to the latest state once the loops use its table
@@ -209,6 +214,7 @@ func (o *ownership) inherit(slots []uint16) {
 		o.openSlot(slot)
 		o.holds.add(slot)
 		o.inherited.add(slot)
+		o.halfApplied.remove(slot)
 		o.released[slot] = max(o.released[slot], o.ownedSince[slot])
 	}
 	o.env.Log.Info("this node has taken over slots of a dead node", "slots", len(slots))

@@ -196,7 +196,7 @@ func TestRefusedFrameIsLoggedAsFarAsApplied(t *testing.T) {
 	if got := play(n.Replicator, frame(frameRecords, refused), 1<<20); got == replyApplied {
 		t.Fatal("a change that does not fit was accepted")
 	}
-	n.halfApplied = slotSet{} // the next frame stands for this node's own changes
+	n.ownership.halfApplied.remove(slotOfA) // the next frame stands for this node's own changes
 	n.receive(frameRecords, append(push(record.KindChange, 7, "{a}fits", 2), push(record.KindChange, 8, "{a}differs", 2)...))
 	n.wantRecovered(map[string]string{"{a}early": "x", "{a}late": ""})
 }

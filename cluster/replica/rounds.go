@@ -30,10 +30,6 @@ type receiverState struct {
 	copies     atomic.Uint64              // full copies begun
 	backlog    backlog
 
-	// halfApplied holds the slots in which a container's change has failed. The container has the change's stamp, so it
-	// ignores a repetition, and checksums show no difference. Only a full copy repairs it.
-	halfApplied slotSet
-
 	acceptsFrame bool   // in single-owner mode: whether the current frame is applied
 	needsCopy    uint64 // session.needsCopy for the current frame
 }
@@ -113,9 +109,10 @@ func (r *Replicator) resetRounds() {
 	defer r.applyMu.Unlock()
 	for slot := range r.round {
 		r.round[slot].Store(0)
+		r.ownership.halfApplied.remove(uint16(slot))
 	}
 	r.copiedUpTo, r.minEpoch = [route.Slots]uint64{}, [route.Slots]uint64{}
-	r.backlog, r.halfApplied = backlog{}, slotSet{}
+	r.backlog = backlog{}
 	r.torn.Store(nil)
 }
 
@@ -136,7 +133,7 @@ func (r *Replicator) beginCopy(n *round) bool {
 	for slot := range n.slots.all {
 		r.copiedUpTo[slot], r.copyNumber[slot] = n.from[slot], number
 		r.partial.add(slot)
-		r.halfApplied.remove(slot)
+		r.ownership.halfApplied.remove(slot)
 		r.repairTorn(slot)
 		r.last[slot].Store(0)
 		r.env.Store.RestoreFlush(uint64(slot)) // the old data uses the sequences of another owner, or of a standalone node
@@ -230,7 +227,7 @@ func (r *Replicator) filterRecords(kind byte, epoch uint64, b []byte) (f applica
 		} else if r.followsGap(uint16(stamp&slotMask), epoch) {
 			return f, errGap
 		} else if plays, lost := r.shouldApply(kind, epoch, round, number, what, stamp); plays {
-			if kind == frameRecords && r.halfApplied.has(uint16(stamp&slotMask)) { // the owner has missed the refusal
+			if kind == frameRecords && r.ownership.halfApplied.has(uint16(stamp&slotMask)) { // the owner has missed the refusal
 				return f, errGap
 			}
 			f.records = append(f.records, b[:n]...)

@@ -146,7 +146,7 @@ func (r *Replicator) answerQuery(b, ask []byte) []byte {
 	ahead, gaps := false, false
 	for slot := range r.last {
 		isRecovered := r.ownership.leftOver.has(uint16(slot)) && r.copyNumber[slot] == 0 // its keys are from the previous process
-		if isRecovered || r.partial.has(uint16(slot)) || r.isTorn(uint16(slot)) || r.halfApplied.has(uint16(slot)) {
+		if isRecovered || r.partial.has(uint16(slot)) || r.isTorn(uint16(slot)) || r.ownership.halfApplied.has(uint16(slot)) {
 			b = binary.LittleEndian.AppendUint64(b, seqUnknown)
 			continue
 		}

@@ -312,7 +312,7 @@ func (s *session) applyRecords(kind byte, b []byte, nowMS int64) (lost int, err 
 		failed := l.players.Failed(f.records)
 		s.r.logRefused(s.loop, f.records, &failed)
 		if failed.Kind == record.KindChange {
-			s.r.halfApplied.add(uint16(failed.Stamp & slotMask))
+			s.r.ownership.halfApplied.add(uint16(failed.Stamp & slotMask))
 		}
 		if kind != frameItems {
 			s.r.noteTorn(f.records)

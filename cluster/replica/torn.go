@@ -66,7 +66,7 @@ func (r *Replicator) repairTorn(slot uint16) {
 func (r *Replicator) repairTornBy(records []byte) {
 	for t := r.torn.Load(); t != nil && len(records) > 0; {
 		_, stamp, n := record.Peek(records)
-		if slot := uint16(stamp & slotMask); t.last[slot] == stamp && !r.halfApplied.has(slot) {
+		if slot := uint16(stamp & slotMask); t.last[slot] == stamp && !r.ownership.halfApplied.has(slot) {
 			r.repairTorn(slot)
 		}
 		records = records[n:]

@@ -97,6 +97,20 @@ func TestHalfAppliedChangeNeedsFullCopy(t *testing.T) {
 	}
 }
 
+// A node that has served a slot must not refuse its changes when it becomes a replica again.
+func TestInheritedSlotIsNoLongerHalfApplied(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		all, _ := newTorn(t, false, 2, nil, 1, 2)
+		n := all.list[2]
+		applyHalfOfChange(t, n.Replicator, 1)
+		all.failFirst()
+		<-time.After(time.Second) // virtual time
+		if !n.Ready(slotOfA) || n.ownership.halfApplied.has(slotOfA) {
+			t.Errorf("the node serves: %v, and needs a full copy: %v", n.Ready(slotOfA), n.ownership.halfApplied.has(slotOfA))
+		}
+	})
+}
+
 // At level quorum, a new owner drops a replica that is ahead and cannot supply the difference.
 func TestTornOwnerKeepsWholeReplica(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -107,7 +121,7 @@ func TestTornOwnerKeepsWholeReplica(t *testing.T) {
 		whole.backlog = backlog{}
 		whole.applyMu.Unlock()
 		all.failFirst()
-		<-time.After(3 * time.Second) // virtual time
+		<-time.After(silentMax + time.Second) // virtual time
 		for range 3 {
 			if got := <-asked; got != "yield" {
 				t.Fatalf("the node asks for %q", got)
