@@ -315,7 +315,7 @@ func (s *session) applyRecords(kind byte, b []byte, nowMS int64) (lost int, err 
 			s.r.ownership.halfApplied.add(uint16(failed.Stamp & slotMask))
 		}
 		if kind != frameItems {
-			s.r.noteTorn(f.records)
+			s.r.noteTorn(f.records, &failed)
 		}
 		return 0, err
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"maps"
+	"math"
 	"slices"
 	"time"
 
@@ -28,8 +29,8 @@ type tornFrame struct {
 	last  map[uint16]uint64 // the stamp of each slot's last change, until the slot is repaired; guarded by applyMu
 }
 
-// noteTorn records that records could not be applied. applyMu is held.
-func (r *Replicator) noteTorn(records []byte) {
+// noteTorn records that records could not be applied, because one of them has failed. applyMu is held.
+func (r *Replicator) noteTorn(records []byte, failed *record.Record) {
 	table := r.env.Router.Load()
 	if !r.OneOwner() || table == nil {
 		return
@@ -44,6 +45,9 @@ func (r *Replicator) noteTorn(records []byte) {
 		_, stamp, n := record.Peek(records)
 		slot := uint16(stamp & slotMask)
 		t.last[slot], records = max(t.last[slot], stamp), records[n:]
+	}
+	if failed.Kind == record.KindChange { // a repetition cannot repair it; see ownership.halfApplied
+		t.last[uint16(failed.Stamp&slotMask)] = math.MaxUint64
 	}
 }
 
@@ -66,7 +70,7 @@ func (r *Replicator) repairTorn(slot uint16) {
 func (r *Replicator) repairTornBy(records []byte) {
 	for t := r.torn.Load(); t != nil && len(records) > 0; {
 		_, stamp, n := record.Peek(records)
-		if slot := uint16(stamp & slotMask); t.last[slot] == stamp && !r.ownership.halfApplied.has(slot) {
+		if slot := uint16(stamp & slotMask); t.last[slot] == stamp {
 			r.repairTorn(slot)
 		}
 		records = records[n:]

@@ -164,7 +164,8 @@ func TestReplicaWithPartOfAFrame(t *testing.T) {
 			}
 			if c.hasPart {
 				whole := applyHalfOfChange(t, n.Replicator, 1)
-				if got := play(n.Replicator, frameOf(frameMissed, 1, append(make([]byte, 8), whole...)), 1<<20); got != replyApplied {
+				n.ownership.halfApplied.remove(slotOfA) // as `inherit` does, just before the node rejects frames
+				if got := play(n.Replicator, frameOf(frameRecords, 1, whole), 1<<20); got != replyApplied {
 					t.Fatal(got)
 				}
 			}
