@@ -35,7 +35,7 @@ type ownership struct {
 
 	// halfApplied holds the slots in which a replicated change to a container has failed. The container has the change's
 	// stamp, so it ignores a repetition, and checksums show no difference. A slot stays in the set until it gets a full
-	// copy, or until this node inherits it and its data becomes the reference.
+	// copy, or until takeInherited makes this node's data the reference.
 	halfApplied atomicSlotSet
 
 	mu            sync.Mutex // guards the following fields
@@ -214,7 +214,6 @@ func (o *ownership) inherit(slots []uint16) {
 		o.openSlot(slot)
 		o.holds.add(slot)
 		o.inherited.add(slot)
-		o.halfApplied.remove(slot)
 		o.released[slot] = max(o.released[slot], o.ownedSince[slot])
 	}
 	o.env.Log.Info("this node has taken over slots of a dead node", "slots", len(slots))
@@ -232,6 +231,7 @@ func (o *ownership) takeInherited(adopted *topology.State) (slots slotSet) {
 	slots, o.inherited = o.inherited, slotSet{}
 	for slot := range slots.all {
 		o.last.advance(slot, o.inheritedAt[slot])
+		o.halfApplied.remove(slot) // not in inherit, where the node may still accept the old owner's frames
 	}
 	return slots
 }

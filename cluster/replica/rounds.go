@@ -227,7 +227,7 @@ func (r *Replicator) filterRecords(kind byte, epoch uint64, b []byte) (f applica
 		} else if r.followsGap(uint16(stamp&slotMask), epoch) {
 			return f, errGap
 		} else if plays, lost := r.shouldApply(kind, epoch, round, number, what, stamp); plays {
-			if kind == frameRecords && r.ownership.halfApplied.has(uint16(stamp&slotMask)) { // the owner has missed the refusal
+			if kind == frameRecords && r.isHalfApplied(uint16(stamp&slotMask)) { // the owner has missed the refusal
 				return f, errGap
 			}
 			f.records = append(f.records, b[:n]...)

@@ -57,6 +57,13 @@ func (r *Replicator) isTorn(slot uint16) bool {
 	return t != nil && t.last[slot] != 0
 }
 
+// isHalfApplied reports whether a container in a slot has only a part of a change. The torn frame also records this,
+// because a node that inherits a slot may still yield it. applyMu is held.
+func (r *Replicator) isHalfApplied(slot uint16) bool {
+	t := r.torn.Load()
+	return r.ownership.halfApplied.has(slot) || t != nil && t.last[slot] == math.MaxUint64
+}
+
 // repairTorn records that a slot has all of a torn frame's changes, or none. applyMu is held.
 func (r *Replicator) repairTorn(slot uint16) {
 	if t := r.torn.Load(); t != nil {

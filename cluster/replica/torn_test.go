@@ -111,6 +111,35 @@ func TestInheritedSlotIsNoLongerHalfApplied(t *testing.T) {
 	})
 }
 
+// A node inherits a slot before its loops use the new table, and until then it accepts the old owner's frames.
+func TestHalfAppliedChangeDuringFailover(t *testing.T) {
+	for _, failsFirst := range []bool{true, false} {
+		synctest.Test(t, func(t *testing.T) {
+			all, _ := newTorn(t, false, 2, nil, 1, 2)
+			n := all.list[2]
+			var whole []byte
+			if failsFirst {
+				whole = applyHalfOfChange(t, n.Replicator, 1)
+			}
+			next := all.withoutFirst()
+			published := n.Follow(next)
+			<-time.After(time.Second) // virtual time
+			if !failsFirst {
+				whole = applyHalfOfChange(t, n.Replicator, 1)
+			}
+			if got := play(n.Replicator, frameOf(frameRecords, 1, whole), 1<<20); got != errGap.Error() {
+				t.Errorf("the reply to the repeated change is %q", got)
+			}
+			n.env.Router.Store(next.Table)
+			published()
+			<-time.After(time.Second) // virtual time
+			if !n.Ready(slotOfA) || n.ownership.halfApplied.has(slotOfA) {
+				t.Errorf("the node serves: %v, and needs a full copy: %v", n.Ready(slotOfA), n.ownership.halfApplied.has(slotOfA))
+			}
+		})
+	}
+}
+
 // At level quorum, a new owner drops a replica that is ahead and cannot supply the difference.
 func TestTornOwnerKeepsWholeReplica(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -131,11 +160,14 @@ func TestTornOwnerKeepsWholeReplica(t *testing.T) {
 }
 
 // failFirst publishes the death of node 1.
-func (all *nodes) failFirst() {
+func (all *nodes) failFirst() { all.publish(all.withoutFirst()) }
+
+// withoutFirst returns the next state, in which node 1 is dead.
+func (all *nodes) withoutFirst() *topology.State {
 	next := all.state.Clone()
 	next.MarkDown(1)
 	next.Epoch++
-	all.publish(next)
+	return next
 }
 
 func TestReplicaWithPartOfAFrame(t *testing.T) {
@@ -164,9 +196,9 @@ func TestReplicaWithPartOfAFrame(t *testing.T) {
 			}
 			if c.hasPart {
 				whole := applyHalfOfChange(t, n.Replicator, 1)
-				n.ownership.halfApplied.remove(slotOfA) // as `inherit` does, just before the node rejects frames
-				if got := play(n.Replicator, frameOf(frameRecords, 1, whole), 1<<20); got != replyApplied {
-					t.Fatal(got)
+				n.ownership.halfApplied.remove(slotOfA) // as takeInherited does, even if the node then yields
+				if got := play(n.Replicator, frameOf(frameRecords, 1, whole), 1<<20); got != errGap.Error() {
+					t.Errorf("%s: the reply is %q", c.name, got)
 				}
 			}
 			all.failFirst()
