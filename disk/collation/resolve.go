@@ -22,7 +22,8 @@ func Resolve(p personality.Personality, name string) uint16 {
 }
 
 // Nearest maps the number of a collation that a personality lacks, from the binary log of MySQL 8 or MariaDB, to a
-// collation with the same character set and case sensitivity. It returns other numbers unchanged.
+// collation with the same character set and case sensitivity. Where Resolve has a substitute, both agree. It returns
+// other numbers unchanged.
 func Nearest(p personality.Personality, id uint16) uint16 {
 	const mariaNoPad, mariaUTF8, mariaUTF8MB4, mariaEnd = 1024, 2048, 2304, 2560
 	info, known := Lookup(id)
@@ -30,6 +31,8 @@ func Nearest(p personality.Personality, id uint16) uint16 {
 	switch {
 	case Exists(p, id):
 		return id
+	case id == ToLower:
+		return DefaultOf(charset)
 	case known:
 	case id == 247, id >= 608 && id <= 610:
 		charset, caseSensitive = "utf8mb4", false
@@ -47,7 +50,7 @@ func Nearest(p personality.Personality, id uint16) uint16 {
 	if caseSensitive {
 		return ByName(charset + "_bin")
 	}
-	return DefaultOf(charset)
+	return substitutes[charset+"_uca1400_ai_ci"] // the general collations would make all emoji equal, and ß equal to s
 }
 
 // DefaultFor returns the default collation of a character set in a personality, or 0 if the name is unknown.

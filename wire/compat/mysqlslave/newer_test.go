@@ -23,6 +23,25 @@ func TestMariaDBMaster(t *testing.T) {
 	}
 }
 
+// A database that takes its collation from the master's collation_server must compare as one that names the collation.
+func TestMariaDBMasterWithUCA1400(t *testing.T) {
+	testenv.LongOnly(t)
+	master := startIn(t, mysqld.StartMariaDB, t.TempDir(), 1, "--log-bin=master-bin", "--binlog-format=ROW",
+		"--character-set-server=utf8mb4", "--collation-server=utf8mb4_uca1400_ai_ci")
+	slave := start(t, mysqld.StartPanda, 2)
+	slave.follow(master, "")
+	master.Must(`SET NAMES utf8mb4; CREATE DATABASE w; CREATE TABLE w.implied (s VARCHAR(9), KEY (s));
+		CREATE TABLE w.named (s VARCHAR(9)) COLLATE utf8mb4_uca1400_ai_ci;
+		INSERT w.implied VALUES ('🐼'), ('🐻'), ('ß'), ('s'); INSERT w.named SELECT s FROM w.implied`)
+	slave.catchUp(master)
+	for _, n := range []*node{master, slave} {
+		n.Must("SET NAMES utf8mb4")
+		n.expect("SELECT COUNT(*) FROM w.implied WHERE s = '🐼'", "1")
+		n.expect("SELECT COUNT(DISTINCT s) FROM w.implied", "4")
+		n.expect("SELECT COUNT(*) FROM w.implied JOIN w.named USING (s)", "4")
+	}
+}
+
 func TestMySQL57Master(t *testing.T) {
 	testenv.LongOnly(t)
 	master := startIn(t, mysqld.StartMySQL57, t.TempDir(), 1, "--log-bin=master-bin", "--binlog-format=ROW", "--secure-file-priv=", "--gtid-mode=OFF_PERMISSIVE")
