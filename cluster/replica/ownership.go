@@ -34,8 +34,8 @@ type ownership struct {
 	leftOver     atomicSlotSet // slots that a restarted process has not owned since it was registered
 
 	// halfApplied holds the slots in which a replicated change to a container has failed. The container has the change's
-	// stamp, so it ignores a repetition, and checksums show no difference. A slot stays in the set until it gets a full
-	// copy, or until takeInherited makes this node's data the reference.
+	// stamp, so it ignores a repetition, and checksums show no difference. A slot stays in the set until a full copy
+	// begins, takeInherited makes this node's data the reference, or the node leaves the cluster.
 	halfApplied atomicSlotSet
 
 	mu            sync.Mutex // guards the following fields
