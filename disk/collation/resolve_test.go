@@ -47,7 +47,7 @@ func TestNearestAgreesWithResolve(t *testing.T) {
 	mariaDB := map[string]uint16{"utf8_uca1400_ai_ci": 2048, "utf8mb4_uca1400_ai_ci": 2304, "utf8mb4_uca1400_as_cs": 2307}
 	for _, p := range []personality.Personality{personality.MySQL55, personality.MySQL84} {
 		for name := range substitutes {
-			if byNumber, byName := Nearest(p, cmp.Or(ByName(name), mariaDB[name])), Resolve(p, name); byNumber != byName {
+			if byNumber, byName := Nearest(p, cmp.Or(mariaDB[name], ByName(name))), Resolve(p, name); byNumber != byName {
 				t.Errorf("%v: %s becomes collation %d by its number, and %d by its name", p, name, byNumber, byName)
 			}
 		}

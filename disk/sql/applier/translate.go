@@ -17,7 +17,11 @@ import (
 // translate rewrites the current statement. It reports false for one that changes nothing that this server has.
 func (a *Applier) translate() (runs bool, err error) {
 	q := &a.query
-	if !a.options.Foreign || !q.Personality.TranslatesMasterDDL() {
+	if !a.options.Foreign {
+		return true, nil
+	}
+	if !q.Personality.TranslatesMasterDDL() {
+		nameSubstituteCollations(q)
 		return true, nil
 	}
 	before8 := q.UTF8MB4Collation == 0
@@ -50,6 +54,18 @@ func (a *Applier) translate() (runs bool, err error) {
 	}
 	q.Text = []byte(w.String())
 	return err == nil, err
+}
+
+// nameSubstituteCollations is the only translation under the personality 5.5, where utf8mb4 alone would mean
+// utf8mb4_general_ci. A master with MySQL 8 means its own default, whose substitute the other tables have.
+func nameSubstituteCollations(q *Statement) {
+	if q.UTF8MB4Collation != collation.Unicode900 || !bytes.Contains(bytes.ToLower(q.Text), []byte("utf8mb4")) {
+		return
+	}
+	if w := splitWords(q); w.at(0, "create|alter", "table|temporary|database|schema") {
+		nameCollations(w, collation.Nearest(q.Personality, q.UTF8MB4Collation))
+		q.Text = []byte(w.String())
+	}
 }
 
 // resetAlgorithm lets this server choose how it alters a table. It may need a copy where the master did not.

@@ -30,3 +30,20 @@ func TestTranslateForOlderMaster(t *testing.T) {
 		check(strings.ReplaceAll(want, "+", ""), want)
 	}
 }
+
+func TestTranslateUnderPersonality55(t *testing.T) {
+	for _, marked := range []string{
+		"CREATE DATABASE d /*!40100 DEFAULT CHARACTER SET UTF8MB4+ */",
+		"CREATE TABLE t (a TEXT CHARSET utf8mb4+, b TEXT CHARSET utf8mb4 COLLATE utf8mb4_bin, CHECK (a)) /*!80016 ENCRYPTION='N' */ CHARSET=utf8mb4+",
+		"ALTER TABLE t CONVERT TO CHARACTER SET utf8mb4+, LOCK=NONE",
+		"INSERT INTO t VALUES (CAST(1 AS CHAR CHARSET utf8mb4))",
+	} {
+		for masterDefault, added := range map[uint16]string{0: "", 45: "", 255: " COLLATE utf8mb4_unicode_520_ci"} {
+			a := &Applier{options: Options{RowOptions: RowOptions{Foreign: true}}}
+			a.query.Personality, a.query.UTF8MB4Collation, a.query.Text = personality.MySQL55, masterDefault, []byte(strings.ReplaceAll(marked, "+", ""))
+			if runs, err := a.translate(); !runs || string(a.query.Text) != strings.ReplaceAll(marked, "+", added) {
+				t.Errorf("%s\nwith the default %d becomes %s, %v", marked, masterDefault, a.query.Text, err)
+			}
+		}
+	}
+}

@@ -23,22 +23,37 @@ func TestMariaDBMaster(t *testing.T) {
 	}
 }
 
-// A database that takes its collation from the master's collation_server must compare as one that names the collation.
-func TestMariaDBMasterWithUCA1400(t *testing.T) {
+// A collation that the slave lacks must get one substitute, whether a table names it, inherits it from the master's
+// collation_server, or has it as the default of its character set.
+func TestSubstituteOfMastersCollation(t *testing.T) {
 	testenv.LongOnly(t)
-	master := startIn(t, mysqld.StartMariaDB, t.TempDir(), 1, "--log-bin=master-bin", "--binlog-format=ROW",
-		"--character-set-server=utf8mb4", "--collation-server=utf8mb4_uca1400_ai_ci")
-	slave := start(t, mysqld.StartPanda, 2)
-	slave.follow(master, "")
-	master.Must(`SET NAMES utf8mb4; CREATE DATABASE w; CREATE TABLE w.implied (s VARCHAR(9), KEY (s));
-		CREATE TABLE w.named (s VARCHAR(9)) COLLATE utf8mb4_uca1400_ai_ci;
-		INSERT w.implied VALUES ('🐼'), ('🐻'), ('ß'), ('s'); INSERT w.named SELECT s FROM w.implied`)
-	slave.catchUp(master)
-	for _, n := range []*node{master, slave} {
-		n.Must("SET NAMES utf8mb4")
-		n.expect("SELECT COUNT(*) FROM w.implied WHERE s = '🐼'", "1")
-		n.expect("SELECT COUNT(DISTINCT s) FROM w.implied", "4")
-		n.expect("SELECT COUNT(*) FROM w.implied JOIN w.named USING (s)", "4")
+	for collation, c := range map[string]struct {
+		start  func(*testing.T) *node
+		tables []string
+	}{
+		"utf8mb4_uca1400_ai_ci": {func(t *testing.T) *node {
+			return startIn(t, mysqld.StartMariaDB, t.TempDir(), 1, "--log-bin=bin", "--binlog-format=ROW", "--character-set-server=utf8mb4",
+				"--collation-server=utf8mb4_uca1400_ai_ci")
+		}, []string{"(s VARCHAR(9), KEY (s))"}},
+		"utf8mb4_0900_ai_ci": {func(t *testing.T) *node { return startSource8(t, mysqld.StartMySQL80, "--log-bin=bin") },
+			[]string{"(s VARCHAR(9), KEY (s))", "(s VARCHAR(9)) DEFAULT CHARSET=utf8mb4", "(s VARCHAR(9) CHARACTER SET utf8mb4) CHARSET latin1"}},
+	} {
+		t.Run(collation, func(t *testing.T) {
+			master, slave := c.start(t), start(t, mysqld.StartPanda, 2, "--replicate-wild-ignore-table=mysql.%")
+			slave.follow(master, "")
+			slave.Must("SET NAMES utf8mb4")
+			master.Must(`SET NAMES utf8mb4; CREATE DATABASE w; CREATE TABLE w.named (s VARCHAR(9)) COLLATE %s;
+				INSERT w.named VALUES ('🐼'), ('🐻'), ('ß'), ('s')`, collation)
+			for _, definition := range c.tables {
+				master.Must("DROP TABLE IF EXISTS w.implied; CREATE TABLE w.implied %s; INSERT w.implied SELECT s FROM w.named", definition)
+				slave.catchUp(master)
+				for _, n := range []*node{master, slave} {
+					n.expect("SELECT COUNT(*) FROM w.implied WHERE s = '🐼'", "1")
+					n.expect("SELECT COUNT(DISTINCT s) FROM w.implied", "4")
+					n.expect("SELECT COUNT(*) FROM w.implied JOIN w.named USING (s)", "4")
+				}
+			}
+		})
 	}
 }
 
