@@ -1,6 +1,7 @@
 package personality
 
-// TranslatesMasterDDL reports whether a slave rewrites DDL that would mean something else than it did on the master.
+// TranslatesMasterDDL reports whether a slave rewrites all DDL that would mean something else than it did on the
+// master. Otherwise it only names the collation of MySQL 8's utf8mb4.
 func (p Personality) TranslatesMasterDDL() bool { return p == MySQL84 }
 
 // FollowsMySQL8 reports whether the definitions and accounts of a MySQL 8 master keep their meaning.

@@ -11,7 +11,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/errno"
 )
 
-// A slave with the personality 8.4 rewrites DDL so that it means what it meant on the master. Our own log then has the
+// A slave rewrites DDL so that it means what it meant on the master. Our own log then has the
 // rewritten text, which means the same to the followers of a cluster, to further slaves and to a restore.
 
 // translate rewrites the current statement. It reports false for one that changes nothing that this server has.
@@ -62,7 +62,11 @@ func nameSubstituteCollations(q *Statement) {
 	if q.UTF8MB4Collation != collation.Unicode900 || !bytes.Contains(bytes.ToLower(q.Text), []byte("utf8mb4")) {
 		return
 	}
-	if w := splitWords(q); w.at(0, "create|alter", "table|temporary|database|schema") {
+	hidesCollation := func(one word) bool { // in a version comment that only the master's version runs
+		_, comment, _ := strings.Cut(strings.ToLower(one.space), "/*!")
+		return strings.Contains(comment, "collate") || strings.Contains(comment, "binary")
+	}
+	if w := splitWords(q); w.at(0, "create|alter", "table|temporary|database|schema") && !slices.ContainsFunc(w, hidesCollation) {
 		nameCollations(w, collation.Nearest(q.Personality, q.UTF8MB4Collation))
 		q.Text = []byte(w.String())
 	}
@@ -110,9 +114,24 @@ func eraseChecks(w words) {
 // nameCollations adds the master's default collation wherever a definition names only the character set utf8mb4.
 func nameCollations(w words, id uint16) {
 	info, known := collation.Lookup(id)
-	for i := 0; i < len(w) && known && id != collation.Unicode900; i++ {
+	if !known || id == collation.Unicode900 {
+		return
+	}
+	isTableOption := func(i int) bool {
+		from, _ := w.item(i)
+		return w[i].depth == 0 && !w[from:i].has(0, "add|change|modify|convert")
+	}
+	hasOption := false
+	for i := range w {
+		if w.at(i, "select") && !w.at(i-1, ".") { // the definitions end here
+			w = w[:i]
+			break
+		}
+		hasOption = hasOption || w.at(i, "collate") && isTableOption(i)
+	}
+	for i := range w {
 		keyword := i - 1
-		if w.at(keyword, "=") {
+		if w.at(keyword, "=") && w[i].depth == 0 { // in parentheses, it is a comparison
 			keyword--
 		}
 		if strings.Trim(w[i].lower, "`'\"") != "utf8mb4" || w[i].text == "" || !w.at(keyword, "charset") && !w.at(keyword-1, "character|char", "set") {
@@ -120,10 +139,11 @@ func nameCollations(w words, id uint16) {
 		}
 		from, to := w.item(i)
 		isCast := w.at(from-2, "cast") || w.at(from, "char") && !w.at(from+1, "set")
-		isTableOption := w[i].depth == 0 && !w[from:i].has(0, "add|change|modify|convert")
-		hasOption := w.find(0, ",", "collate") < len(w) || w.find(0, "default", "collate") < len(w) || w.find(0, "collate", "=") < len(w)
-		if !isCast && !w[from:to].has(w[i].depth, "collate|binary") && !(isTableOption && hasOption) {
-			w[i].text += " COLLATE " + info.Name
+		if isCast || w[from:to].has(w[i].depth, "collate|binary") || hasOption && isTableOption(i) {
+			continue
+		}
+		if w[i].text += " COLLATE " + info.Name; w[i].lower != "utf8mb4" { // the next word may follow a quote without a space
+			w[i].text += " "
 		}
 	}
 }

@@ -20,10 +20,11 @@ func TestTranslateForOlderMaster(t *testing.T) {
 	check("CREATE TABLE t (CHECK (1), CHECK (2), a INT CHECK (a IN (1, 2)), b INT, CONSTRAINT c CHECK (b))", "CREATE TABLE t ( a INT , b INT )")
 	check("ALTER TABLE t ADD CONSTRAINT CHECK (a), COMMENT 'CHECK (', ADD CHECK (b), LOCK=NONE", "ALTER TABLE t COMMENT 'CHECK (' , LOCK=DEFAULT")
 	check("SET PASSWORD FOR 'u'@'h'='*1'", "ALTER USER 'u'@'h' IDENTIFIED WITH mysql_native_password AS '*1'")
+	check("CREATE TABLE t (a INT) CHARSET='utf8mb4'ENGINE=InnoDB", "CREATE TABLE t (a INT) CHARSET='utf8mb4'+ ENGINE=InnoDB")
 	check("CREATE USER u IDENTIFIED BY PASSWORD '*1'", "CREATE USER u IDENTIFIED WITH mysql_native_password AS '*1'")
 	for _, want := range []string{
 		"CREATE DATABASE d /*!40100 DEFAULT CHARACTER SET utf8mb4+ */",
-		"CREATE TABLE t (a TEXT CHARSET 'utf8mb4'+, b CHAR(1) CHARSET utf8mb4 NOT NULL COLLATE utf8mb4_bin, c TEXT CHARSET utf8mb4 BINARY) CHARSET=utf8mb4+",
+		"CREATE TABLE t (a TEXT CHARSET 'utf8mb4'+ NULL, b CHAR(1) CHARSET utf8mb4 NOT NULL COLLATE utf8mb4_bin, c TEXT CHARSET utf8mb4 BINARY) CHARSET=utf8mb4+",
 		"CREATE TABLE t (a TEXT AS (CAST(b AS CHAR CHARSET utf8mb4))) CHARSET utf8mb4, COLLATE utf8mb4_bin",
 		"ALTER TABLE t CONVERT TO CHARACTER SET utf8mb4+, CHANGE algorithm instant INT",
 	} {
@@ -36,7 +37,13 @@ func TestTranslateUnderPersonality55(t *testing.T) {
 		"CREATE DATABASE d /*!40100 DEFAULT CHARACTER SET UTF8MB4+ */",
 		"CREATE TABLE t (a TEXT CHARSET utf8mb4+, b TEXT CHARSET utf8mb4 COLLATE utf8mb4_bin, CHECK (a)) /*!80016 ENCRYPTION='N' */ CHARSET=utf8mb4+",
 		"ALTER TABLE t CONVERT TO CHARACTER SET utf8mb4+, LOCK=NONE",
-		"INSERT INTO t VALUES (CAST(1 AS CHAR CHARSET utf8mb4))",
+		"UPDATE t SET charset = 'utf8mb4'",
+		"ALTER TABLE t COLLATE utf8mb4_bin, CHARSET utf8mb4",
+		"ALTER TABLE t ADD a TEXT COLLATE utf8mb4_bin, CHARSET utf8mb4+",
+		"CREATE TABLE t (a TEXT CHARSET utf8mb4+) ENGINE=InnoDB COLLATE utf8mb4_bin, DEFAULT CHARSET=utf8mb4",
+		"CREATE TABLE t (a TEXT) /*!50600 COLLATE utf8mb4_bin */ CHARSET utf8mb4",
+		"CREATE TABLE d.select (charset TEXT, CHECK (charset = 'utf8mb4')) CHARSET utf8mb4+",
+		"CREATE TABLE t CHARSET utf8mb4+ SELECT BINARY a, b COLLATE utf8mb4_bin FROM u WHERE charset = 'utf8mb4'",
 	} {
 		for masterDefault, added := range map[uint16]string{0: "", 45: "", 255: " COLLATE utf8mb4_unicode_520_ci"} {
 			a := &Applier{options: Options{RowOptions: RowOptions{Foreign: true}}}
