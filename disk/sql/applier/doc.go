@@ -45,8 +45,8 @@
 // fails, the error has the time, and START SLAVE updates the remaining rows. The operator must update them and skip the
 // statement if it also adds an unnamed key or changes a foreign key, or if the rows exceed a cluster's 256 MB.
 //
-// Where a database, table or column of MySQL 8 names only utf8mb4, the applier adds utf8mb4_unicode_520_ci. In casts,
-// in routines and in version comments above 5.5, utf8mb4 still means utf8mb4_general_ci.
+// Under 5.5, the applier adds utf8mb4_unicode_520_ci where a database, table or column of MySQL 8 names only utf8mb4. In
+// casts, in routines and in version comments for 5.6 and 5.7, utf8mb4 still means utf8mb4_general_ci.
 //
 // The applier runs the version comments that the master ran. It skips one that has only options such as ALGORITHM or
 // LOCK, and stops if the statement fails without it.

@@ -3,6 +3,7 @@ package applier
 import (
 	"bytes"
 	"cmp"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -62,11 +63,7 @@ func nameSubstituteCollations(q *Statement) {
 	if q.UTF8MB4Collation != collation.Unicode900 || !bytes.Contains(bytes.ToLower(q.Text), []byte("utf8mb4")) {
 		return
 	}
-	hidesCollation := func(one word) bool { // in a version comment that only the master's version runs
-		_, comment, _ := strings.Cut(strings.ToLower(one.space), "/*!")
-		return strings.Contains(comment, "collate") || strings.Contains(comment, "binary")
-	}
-	if w := splitWords(q); w.at(0, "create|alter", "table|temporary|database|schema") && !slices.ContainsFunc(w, hidesCollation) {
+	if w := splitWords(q); w.at(0, "create|alter", "table|temporary|database|schema") {
 		nameCollations(w, collation.Nearest(q.Personality, q.UTF8MB4Collation))
 		q.Text = []byte(w.String())
 	}
@@ -111,35 +108,49 @@ func eraseChecks(w words) {
 	}
 }
 
+// hiddenCollation matches a collation in a version comment that the lexer of 5.5 skips, and ExecutedText enables later.
+var hiddenCollation = regexp.MustCompile(`(?i)/\*!5\d{4}[^*]*\b(collate|binary)\b`)
+
 // nameCollations adds the master's default collation wherever a definition names only the character set utf8mb4.
 func nameCollations(w words, id uint16) {
 	info, known := collation.Lookup(id)
 	if !known || id == collation.Unicode900 {
 		return
 	}
-	isTableOption := func(i int) bool {
-		from, _ := w.item(i)
-		return w[i].depth == 0 && !w[from:i].has(0, "add|change|modify|convert")
+	query := 0 // the position of SELECT, or the end
+	for query < len(w) && (!w.at(query, "select") || w[query].text == "" || w.at(query-1, ".") || w.at(query+1, ".")) {
+		query++
 	}
-	hasOption := false
-	for i := range w {
-		if w.at(i, "select") && !w.at(i-1, ".") { // the definitions end here
-			w = w[:i]
-			break
+	isTableOption := func(i int) bool {
+		if w[i].depth > 0 {
+			return false
 		}
-		hasOption = hasOption || w.at(i, "collate") && isTableOption(i)
+		from, _ := w.item(i)
+		return w.at(0, "create") || !w[from:i].has(0, "add|change|modify|convert")
+	}
+	hidesCollation := func(i int) bool { return i+1 < len(w) && hiddenCollation.MatchString(w[i+1].space) }
+	hasOption := false
+	for i := range query {
+		hasOption = hasOption || (w.at(i, "collate") || hidesCollation(i)) && isTableOption(i)
 	}
 	for i := range w {
 		keyword := i - 1
-		if w.at(keyword, "=") && w[i].depth == 0 { // in parentheses, it is a comparison
+		if w.at(keyword, "=") && w[i].depth == 0 && i < query { // elsewhere it is a comparison
 			keyword--
 		}
 		if strings.Trim(w[i].lower, "`'\"") != "utf8mb4" || w[i].text == "" || !w.at(keyword, "charset") && !w.at(keyword-1, "character|char", "set") {
 			continue
 		}
 		from, to := w.item(i)
+		if i < query {
+			to = min(to, query)
+		}
 		isCast := w.at(from-2, "cast") || w.at(from, "char") && !w.at(from+1, "set")
-		if isCast || w[from:to].has(w[i].depth, "collate|binary") || hasOption && isTableOption(i) {
+		isNamed := w[from:to].has(w[i].depth, "collate|binary") || hasOption && isTableOption(i)
+		for j := from; j < to; j++ {
+			isNamed = isNamed || w[j].depth == w[i].depth && hidesCollation(j)
+		}
+		if isCast || isNamed {
 			continue
 		}
 		if w[i].text += " COLLATE " + info.Name; w[i].lower != "utf8mb4" { // the next word may follow a quote without a space

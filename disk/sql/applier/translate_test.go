@@ -21,11 +21,13 @@ func TestTranslateForOlderMaster(t *testing.T) {
 	check("ALTER TABLE t ADD CONSTRAINT CHECK (a), COMMENT 'CHECK (', ADD CHECK (b), LOCK=NONE", "ALTER TABLE t COMMENT 'CHECK (' , LOCK=DEFAULT")
 	check("SET PASSWORD FOR 'u'@'h'='*1'", "ALTER USER 'u'@'h' IDENTIFIED WITH mysql_native_password AS '*1'")
 	check("CREATE TABLE t (a INT) CHARSET='utf8mb4'ENGINE=InnoDB", "CREATE TABLE t (a INT) CHARSET='utf8mb4'+ ENGINE=InnoDB")
+	check("CREATE TABLE t (a INT CHECK (a IN (SELECT id FROM u))) CHARSET=utf8mb4", "CREATE TABLE t (a INT ) CHARSET=utf8mb4+")
 	check("CREATE USER u IDENTIFIED BY PASSWORD '*1'", "CREATE USER u IDENTIFIED WITH mysql_native_password AS '*1'")
 	for _, want := range []string{
 		"CREATE DATABASE d /*!40100 DEFAULT CHARACTER SET utf8mb4+ */",
 		"CREATE TABLE t (a TEXT CHARSET 'utf8mb4'+ NULL, b CHAR(1) CHARSET utf8mb4 NOT NULL COLLATE utf8mb4_bin, c TEXT CHARSET utf8mb4 BINARY) CHARSET=utf8mb4+",
 		"CREATE TABLE t (a TEXT AS (CAST(b AS CHAR CHARSET utf8mb4))) CHARSET utf8mb4, COLLATE utf8mb4_bin",
+		"CREATE TABLE t SELECT * FROM JSON_TABLE('[]', '$[*]' COLUMNS (s VARCHAR(9) CHARSET utf8mb4+ PATH '$')) j",
 		"ALTER TABLE t CONVERT TO CHARACTER SET utf8mb4+, CHANGE algorithm instant INT",
 	} {
 		check(strings.ReplaceAll(want, "+", ""), want)
@@ -38,6 +40,10 @@ func TestTranslateUnderPersonality55(t *testing.T) {
 		"CREATE TABLE t (a TEXT CHARSET utf8mb4+, b TEXT CHARSET utf8mb4 COLLATE utf8mb4_bin, CHECK (a)) /*!80016 ENCRYPTION='N' */ CHARSET=utf8mb4+",
 		"ALTER TABLE t CONVERT TO CHARACTER SET utf8mb4+, LOCK=NONE",
 		"UPDATE t SET charset = 'utf8mb4'",
+		"CREATE TABLE t (a TEXT CHARSET utf8mb4+, b TEXT CHARSET utf8mb4 /*!50600 BINARY */) CHARSET utf8mb4+",
+		"CREATE TABLE t (/*!50700 b VARBINARY(9), */ a TEXT) CHARSET utf8mb4+ /*!80001 COLLATE utf8mb4_0900_ai_ci */ /* binary */",
+		"CREATE TABLE modify (a TEXT) DEFAULT COLLATE utf8mb4_bin, CHARSET utf8mb4",
+		"CREATE TABLE select.t (a TEXT) CHARSET=utf8mb4+",
 		"ALTER TABLE t COLLATE utf8mb4_bin, CHARSET utf8mb4",
 		"ALTER TABLE t ADD a TEXT COLLATE utf8mb4_bin, CHARSET utf8mb4+",
 		"CREATE TABLE t (a TEXT CHARSET utf8mb4+) ENGINE=InnoDB COLLATE utf8mb4_bin, DEFAULT CHARSET=utf8mb4",
