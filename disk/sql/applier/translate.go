@@ -109,7 +109,7 @@ func eraseChecks(w words) {
 }
 
 // hiddenCollation matches a collation in a version comment that the lexer of 5.5 skips, and ExecutedText enables later.
-var hiddenCollation = regexp.MustCompile(`(?i)/\*!5\d{4}[^*]*\b(collate|binary)\b`)
+var hiddenCollation = regexp.MustCompile(`(?i)/\*!5\d{4}[^*]*\b(collate\b|binary\b\s*[^\s(])`)
 
 // nameCollations adds the master's default collation wherever a definition names only the character set utf8mb4.
 func nameCollations(w words, id uint16) {
@@ -126,9 +126,17 @@ func nameCollations(w words, id uint16) {
 			return false
 		}
 		from, _ := w.item(i)
-		return w.at(0, "create") || !w[from:i].has(0, "add|change|modify|convert")
+		for j := from; j < i && w.at(0, "alter"); j++ {
+			if w[j].depth == 0 && w.at(j, "add|change|modify|convert") && !w.at(j-1, "table|.") {
+				return false
+			}
+		}
+		return true
 	}
-	hidesCollation := func(i int) bool { return i+1 < len(w) && hiddenCollation.MatchString(w[i+1].space) }
+	hidesCollation := func(i int) bool { // a comment belongs to the preceding word, unless it begins a list's item
+		return w.at(i-1, ",|(") && hiddenCollation.MatchString(w[i].space) ||
+			!w.at(i, ",|(") && i+1 < len(w) && hiddenCollation.MatchString(w[i+1].space)
+	}
 	hasOption := false
 	for i := range query {
 		hasOption = hasOption || (w.at(i, "collate") || hidesCollation(i)) && isTableOption(i)
