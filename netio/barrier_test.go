@@ -740,5 +740,6 @@ func FuzzBarrier(f *testing.F) {
 	for seed := range uint64(20) {
 		f.Add(seed)
 	}
+	f.Add(uint64(982)) // the loop stops while a body is incomplete
 	f.Fuzz(runBarred)
 }

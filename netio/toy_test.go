@@ -190,14 +190,17 @@ func (s *toy) Close(why wire.Reason) {
 	s.why = why
 }
 
-// The function `expected` returns a toy's replies to a script of complete commands.
+// The function `expected` returns a toy's replies to a script. An incomplete last command gets no reply.
 func expected(script string, l *ledger) string {
 	var out strings.Builder
 	for len(script) > 0 {
-		line, rest, _ := strings.Cut(script, "\n")
+		line, rest, whole := strings.Cut(script, "\n")
 		script = rest
 		name, argument, _ := strings.Cut(line, " ")
 		size, _ := strconv.Atoi(argument)
+		if !whole || name == "put" && size > len(script) {
+			break
+		}
 		switch name {
 		case "echo":
 			out.WriteString(argument + "\n")
