@@ -7,6 +7,7 @@ import (
 	"net"
 	"testing"
 
+	"github.com/pandabeardb/panda/cluster/link"
 	"github.com/pandabeardb/panda/cluster/route"
 	"github.com/pandabeardb/panda/slab"
 	"github.com/pandabeardb/panda/slab/effects"
@@ -34,6 +35,7 @@ func newReceiverWithLimit(t testing.TB, limitBytes int64, configure ...func(*Env
 		Self: func() route.NodeID { return 1 }, WaitTurns: func() {}, Wake: func() {}, Log: slog.New(slog.DiscardHandler),
 		Dial: func(context.Context, route.NodeID) (net.Conn, error) { return nil, errors.New("connection refused") },
 	}
+	env.Receipt = func(uint64) link.Receipt { return link.Receipt{State: link.ClientOpen} }
 	for _, f := range configure { // before New starts the sender, which reads env
 		f(&env)
 	}
@@ -118,6 +120,12 @@ func FuzzFrames(f *testing.F) {
 	f.Add(frame(frameMissed, append(make([]byte, 8), set(store, 2, "a", "c")...)), 1000)
 	f.Add(frame(framePositions, make([]byte, setBytes)), 1000)
 	f.Add(frame(frameChecksum, make([]byte, 8+setBytes)), 1000)
+	f.Add(frame(frameMemorySum, make([]byte, 8+setBytes)), 1000)
+	f.Add(frame(framePurge, make([]byte, setBytes)), 1000)
+	f.Add(frame(frameWatermark, make([]byte, watermarkBytes)), 1000)
+	for _, kind := range []byte{frameReceipts, frameDeliveries, frameKeptQuery, frameHintsBegin, frameHints} {
+		f.Add(frame(kind, make([]byte, 32)), 1000)
+	}
 	f.Add(CountRequest, 1000)
 	f.Fuzz(func(_ *testing.T, b []byte, piece int) { play(r, b, max(piece&1023, 1)) })
 }
