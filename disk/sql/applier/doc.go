@@ -46,7 +46,7 @@
 // statement if it also adds an unnamed key or changes a foreign key, or if the rows exceed a cluster's 256 MB.
 //
 // Under 5.5, the applier adds utf8mb4_unicode_520_ci where a database, table or column of MySQL 8 names only utf8mb4. In
-// casts, in routines and in version comments for 5.6 and 5.7, utf8mb4 still means utf8mb4_general_ci.
+// casts and routines, utf8mb4 still means utf8mb4_general_ci.
 //
 // The applier runs the version comments that the master ran. It skips one that has only options such as ALGORITHM or
 // LOCK, and stops if the statement fails without it.

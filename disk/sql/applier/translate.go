@@ -3,7 +3,6 @@ package applier
 import (
 	"bytes"
 	"cmp"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -63,6 +62,11 @@ func nameSubstituteCollations(q *Statement) {
 	if q.UTF8MB4Collation != collation.Unicode900 || !bytes.Contains(bytes.ToLower(q.Text), []byte("utf8mb4")) {
 		return
 	}
+	text, err := q.ExecutedText(q.dialect) // the lexer of 5.5 would skip the version comments for 5.6 and 5.7
+	if err != nil {
+		return // the host reports malformed text when it runs the statement
+	}
+	q.Text = text
 	if w := splitWords(q); w.at(0, "create|alter", "table|temporary|database|schema") {
 		nameCollations(w, collation.Nearest(q.Personality, q.UTF8MB4Collation))
 		q.Text = []byte(w.String())
@@ -108,9 +112,6 @@ func eraseChecks(w words) {
 	}
 }
 
-// hiddenCollation matches a collation in a version comment that the lexer of 5.5 skips, and ExecutedText enables later.
-var hiddenCollation = regexp.MustCompile(`(?i)/\*!5\d{4}[^*]*\b(collate\b|binary\b\s*[^\s(])`)
-
 // nameCollations adds the master's default collation wherever a definition names only the character set utf8mb4.
 func nameCollations(w words, id uint16) {
 	info, known := collation.Lookup(id)
@@ -133,13 +134,9 @@ func nameCollations(w words, id uint16) {
 		}
 		return true
 	}
-	hidesCollation := func(i int) bool { // a comment belongs to the preceding word, unless it begins a list's item
-		return w.at(i-1, ",|(") && hiddenCollation.MatchString(w[i].space) ||
-			!w.at(i, ",|(") && i+1 < len(w) && hiddenCollation.MatchString(w[i+1].space)
-	}
 	hasOption := false
 	for i := range query {
-		hasOption = hasOption || (w.at(i, "collate") || hidesCollation(i)) && isTableOption(i)
+		hasOption = hasOption || w.at(i, "collate") && isTableOption(i)
 	}
 	for i := range w {
 		keyword := i - 1
@@ -155,9 +152,6 @@ func nameCollations(w words, id uint16) {
 		}
 		isCast := w.at(from-2, "cast") || w.at(from, "char") && !w.at(from+1, "set")
 		isNamed := w[from:to].has(w[i].depth, "collate|binary") || hasOption && isTableOption(i)
-		for j := from; j < to; j++ {
-			isNamed = isNamed || w[j].depth == w[i].depth && hidesCollation(j)
-		}
 		if isCast || isNamed {
 			continue
 		}

@@ -46,6 +46,10 @@ func TestTranslateUnderPersonality55(t *testing.T) {
 		"CREATE TABLE t (/*!50700 b TEXT COLLATE latin1_bin, */ a TEXT) CHARSET utf8mb4+",
 		"CREATE TABLE t (a TEXT CHARSET utf8mb4+, b TEXT CHARSET utf8mb4 /*!50600 BINARY */) CHARSET utf8mb4+",
 		"CREATE TABLE t (/*!50700 b VARBINARY(9), */ a TEXT) CHARSET utf8mb4+ /*!80001 COLLATE utf8mb4_0900_ai_ci */ /* binary */",
+		"CREATE TABLE t (/*!50700 b TEXT COLLATE latin1_bin, */ a TEXT CHARSET utf8mb4+)",
+		"CREATE TABLE t (a TEXT COMMENT '/*!50600 CHARSET utf8mb4 */') /*!50600 DEFAULT CHARSET=utf8mb4+ */",
+		"CREATE TABLE t (a TEXT) /*!50600 DEFAULT CHARSET=utf8mb4+*/ /*!50600 STATS_PERSISTENT=1 */",
+		"ALTER TABLE t ADD a INT, /*!50700 ADD b TEXT COLLATE latin1_bin, */ CHARSET utf8mb4+",
 		"CREATE TABLE modify (a TEXT) DEFAULT COLLATE utf8mb4_bin, CHARSET utf8mb4",
 		"CREATE TABLE select.t (a TEXT) CHARSET=utf8mb4+",
 		"ALTER TABLE t COLLATE utf8mb4_bin, CHARSET utf8mb4",
@@ -57,8 +61,12 @@ func TestTranslateUnderPersonality55(t *testing.T) {
 	} {
 		for masterDefault, added := range map[uint16]string{0: "", 45: "", 255: " COLLATE utf8mb4_unicode_520_ci"} {
 			a := &Applier{options: Options{RowOptions: RowOptions{Foreign: true}}}
-			a.query.Personality, a.query.UTF8MB4Collation, a.query.Text = personality.MySQL55, masterDefault, []byte(strings.ReplaceAll(marked, "+", ""))
-			if runs, err := a.translate(); !runs || string(a.query.Text) != strings.ReplaceAll(marked, "+", added) {
+			a.query.Personality, a.query.Newer, a.query.UTF8MB4Collation = personality.MySQL55, true, masterDefault
+			a.query.Text = []byte(strings.ReplaceAll(marked, "+", added))
+			want, _ := a.query.ExecutedText(a.query.dialect)
+			a.query.Text = []byte(strings.ReplaceAll(marked, "+", ""))
+			runs, err := a.translate()
+			if got, _ := a.query.ExecutedText(a.query.dialect); !runs || string(got) != string(want) {
 				t.Errorf("%s\nwith the default %d becomes %s, %v", marked, masterDefault, a.query.Text, err)
 			}
 		}

@@ -22,16 +22,21 @@ type word struct {
 
 type words []word
 
-// splitWords returns the tokens of a statement, of which the last is empty. It returns nil if the text is malformed.
-func splitWords(q *Statement) (all words) {
-	charset := q.ClientCharset
-	if !collation.Exists(q.Personality, charset) {
+// dialect returns the options for splitting the statement into tokens.
+func (s *Statement) dialect() *parser.Options {
+	charset := s.ClientCharset
+	if !collation.Exists(s.Personality, charset) {
 		charset = collation.DefaultOf("utf8mb4")
 	}
-	dialect := programs.ParserOptions(eval.Mode(q.SQLMode), charset)
-	dialect.Personality = q.Personality
+	options := programs.ParserOptions(eval.Mode(s.SQLMode), charset)
+	options.Personality = s.Personality
+	return options
+}
+
+// splitWords returns the tokens of a statement, of which the last is empty. It returns nil if the text is malformed.
+func splitWords(q *Statement) (all words) {
 	end, depth := 0, 0
-	_, err := parser.Tokens(bytes.Clone(q.Text), dialect, func(kind lexer.Kind, from, to int) {
+	_, err := parser.Tokens(bytes.Clone(q.Text), q.dialect(), func(kind lexer.Kind, from, to int) {
 		if kind == ')' {
 			depth--
 		}

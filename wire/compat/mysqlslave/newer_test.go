@@ -36,7 +36,8 @@ func TestSubstituteOfMastersCollation(t *testing.T) {
 				"--collation-server=utf8mb4_uca1400_ai_ci")
 		}, []string{"(s VARCHAR(9), KEY (s))"}},
 		"utf8mb4_0900_ai_ci": {func(t *testing.T) *node { return startSource8(t, mysqld.StartMySQL80, "--log-bin=bin") },
-			[]string{"(s VARCHAR(9), KEY (s))", "(s VARCHAR(9)) DEFAULT CHARSET=utf8mb4", "(s VARCHAR(9) CHARACTER SET utf8mb4) CHARSET latin1"}},
+			[]string{"(s VARCHAR(9), KEY (s))", "(s VARCHAR(9)) DEFAULT CHARSET=utf8mb4", "(s VARCHAR(9) CHARACTER SET utf8mb4) CHARSET latin1",
+				"(s VARCHAR(9)) /*!50600 DEFAULT CHARSET=utf8mb4 */"}},
 	} {
 		t.Run(collation, func(t *testing.T) {
 			master, slave := c.start(t), start(t, mysqld.StartPanda, 2, "--replicate-wild-ignore-table=mysql.%")
