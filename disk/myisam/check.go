@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"hash/crc32"
 	"slices"
 
 	"github.com/pandabeardb/panda/disk"
@@ -96,7 +95,7 @@ func (r *rows) checkRows(c *Check) error {
 			if err != nil {
 				return err
 			}
-			sum += crc32.ChecksumIEEE(data)
+			sum += h.checksum(data, cursor.blobs)
 		} else {
 			sum += h.checksum(cursor.server, cursor.blobs)
 		}

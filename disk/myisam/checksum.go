@@ -4,18 +4,34 @@ import "hash/crc32"
 
 // checksum returns the checksum of a row in the server's format. A dynamic row stores the checksum's lowest byte, and
 // the table's state stores the sum over all rows.
-func (h *Header) checksum(row []byte, blobs [][]byte) (sum uint32) {
+func (h *Header) checksum(row []byte, blobs [][]byte) uint32 {
+	if h.Options&(optionPacked|optionSkipNulls) == 0 {
+		return crc32.ChecksumIEEE(row)
+	}
+	return h.sumColumns(row, blobs, h.Options&optionSkipNulls != 0)
+}
+
+// matchesChecksum reports whether a dynamic row has the stored checksum. Earlier releases ignored optionSkipNulls, so a
+// table with that option can have rows with either kind of checksum.
+func (h *Header) matchesChecksum(row []byte, blobs [][]byte, stored byte) bool {
+	return stored == byte(h.checksum(row, blobs)) || h.Options&optionSkipNulls != 0 && stored == byte(h.sumColumns(row, blobs, false))
+}
+
+func (h *Header) sumColumns(row []byte, blobs [][]byte, skipNulls bool) (sum uint32) {
+	rest := row
 	for i := range h.Columns {
 		c := &h.Columns[i]
-		value := row[:c.Length]
-		row = row[c.Length:]
+		value := rest[:c.Length]
+		rest = rest[c.Length:]
 		switch {
+		case skipNulls && c.NullAt < len(row) && row[c.NullAt]&c.NullBit != 0:
+			continue
 		case c.Type == ColumnBlob:
 			value = blobs[i]
-		case c.Type == ColumnVarchar && c.Length <= 256:
-			value = value[1 : 1+int(value[0])]
-		case c.Type == ColumnVarchar:
-			value = value[2 : 2+int(value[0])+int(value[1])<<8]
+		case c.Type == ColumnVarchar && c.Length > 256:
+			value = value[2:min(2+int(value[0])+int(value[1])<<8, c.Length)]
+		case c.Type == ColumnVarchar && c.Length > 0:
+			value = value[1:min(1+int(value[0]), c.Length)]
 		}
 		sum = crc32.Update(sum, crc32.IEEETable, value)
 	}

@@ -92,7 +92,7 @@ func (c *cursor) dynamic(b block, at int64) (*disk.Row, error) {
 	if !h.unpack(c.server, packed, c.blobs) {
 		return nil, &PlaceError{c.window.name, at, ErrDamaged}
 	}
-	if h.Options&optionChecksum != 0 && packed[len(packed)-1] != byte(h.checksum(c.server, c.blobs)) {
+	if h.Options&optionChecksum != 0 && !h.matchesChecksum(c.server, c.blobs, packed[len(packed)-1]) {
 		return nil, &PlaceError{c.window.name, at, ErrChecksum}
 	}
 	return c.fill(c.server), nil

@@ -118,12 +118,13 @@ const (
 )
 
 const (
-	headBytes      = 24
-	optionPacked   = 1
-	optionCompress = 4
-	optionReadOnly = 16
-	optionChecksum = 32
-	magic          = 0xfefe0701
+	headBytes       = 24
+	optionPacked    = 1
+	optionCompress  = 4
+	optionReadOnly  = 16
+	optionChecksum  = 32
+	optionSkipNulls = 1024 // checksums omit NULL columns; only MariaDB and its myisamchk set it
+	magic           = 0xfefe0701
 )
 
 // ParseHeader reads the beginning of a .MYI.

@@ -5,7 +5,6 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"hash/crc32"
 	"slices"
 	"strings"
 	"sync"
@@ -356,11 +355,8 @@ func (t *tree) hasNull(key []byte) bool {
 
 // sum returns a row's contribution to the table's checksum.
 func (s *store) sum(r *record) uint32 {
-	switch {
-	case s.header.Options&optionChecksum == 0:
+	if s.header.Options&optionChecksum == 0 {
 		return 0
-	case s.fixed():
-		return crc32.ChecksumIEEE(r.row)
 	}
 	return s.header.checksum(r.row, r.blobs)
 }
