@@ -119,6 +119,17 @@ func TestPacked(t *testing.T) {
 	if packed < len(tables)/2 {
 		t.Fatalf("only %d of %d tables could be packed", packed, len(tables))
 	}
+	// myisampack can change values: it turns a blank ucs2 column into zeros. MySQL therefore reads the packed tables again,
+	// except those with CHECKSUM=1 that MariaDB's myisamchk has marked as unreadable for it.
+	s = mysqld.Start(t, dir)
+	s.Must("set names utf8mb4, time_zone='+00:00', sql_mode=''; use corpus")
+	for i := range tables {
+		if e := &tables[i]; s.Each("select 1 from "+e.text.name+" limit 1", nil) == nil {
+			e.answers = nil
+			e.ask(s, newGenerator(seed+uint64(i)))
+		}
+	}
+	s.Stop()
 	wantIntact(t, dir)
 	d, err := datadir.Open(dir, datadir.Options{})
 	if err != nil {
