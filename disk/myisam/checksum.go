@@ -11,10 +11,12 @@ func (h *Header) checksum(row []byte, blobs [][]byte) uint32 {
 	return h.sumColumns(row, blobs, h.Options&optionSkipNulls != 0)
 }
 
-// matchesChecksum reports whether a dynamic row has the stored checksum. Earlier releases ignored optionSkipNulls, so a
-// table with that option can have rows with either kind of checksum.
+// matchesChecksum reports whether a dynamic row has the stored checksum, of either kind. The header does not settle the
+// kind: a header built from the .frm file lacks optionSkipNulls, myisamchk --unpack clears it, and earlier releases
+// ignored it.
 func (h *Header) matchesChecksum(row []byte, blobs [][]byte, stored byte) bool {
-	return stored == byte(h.checksum(row, blobs)) || h.Options&optionSkipNulls != 0 && stored == byte(h.sumColumns(row, blobs, false))
+	skipNulls := h.Options&optionSkipNulls != 0
+	return stored == byte(h.sumColumns(row, blobs, skipNulls)) || stored == byte(h.sumColumns(row, blobs, !skipNulls))
 }
 
 func (h *Header) sumColumns(row []byte, blobs [][]byte, skipNulls bool) (sum uint32) {

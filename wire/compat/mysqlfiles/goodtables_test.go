@@ -190,14 +190,7 @@ func (l *life) runTool(schema, table string) {
 			// later.
 			exec.Command(filepath.Join(tools, words[0]), append(words[1:], file)...).Run()
 		}
-		// MariaDB's myisamchk may set the option that omits NULL from the rows' checksums, and MySQL then refuses the
-		// table. These rows have no NULL, so clearing the option changes no checksum.
-		const optionAt, skipNulls = 4, 4
-		header, err := os.ReadFile(file)
-		if l.must(err); header[optionAt]&skipNulls != 0 {
-			header[optionAt] &^= skipNulls
-			l.must(os.WriteFile(file, header, 0))
-		}
+		clearSkipNulls(l.t, file) // these rows have no NULL, so their checksums stay right
 	}
 }
 

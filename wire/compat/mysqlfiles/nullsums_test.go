@@ -1,6 +1,7 @@
 package mysqlfiles
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -12,6 +13,20 @@ import (
 	"github.com/pandabeardb/panda/wire/compat/mysqlcluster"
 	"github.com/pandabeardb/panda/wire/compat/mysqld"
 )
+
+// clearSkipNulls clears the option of a .MYI file that MariaDB's myisamchk may set, and that MySQL refuses.
+func clearSkipNulls(t *testing.T, index string) {
+	t.Helper()
+	const optionAt, skipNulls = 4, 4
+	data, err := os.ReadFile(index)
+	if err == nil && data[optionAt]&skipNulls != 0 {
+		data[optionAt] &^= skipNulls
+		err = os.WriteFile(index, data, 0)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+}
 
 // MariaDB and its myisamchk leave NULL columns out of the sums of CHECKSUM=1, and mark the .MYI file accordingly.
 func TestChecksumsWithoutNulls(t *testing.T) {
@@ -35,6 +50,13 @@ func TestChecksumsWithoutNulls(t *testing.T) {
 			t.Errorf(statement+": %q, want %s", name, rows, want)
 		}
 	}
+	tool := func(name string, words ...string) {
+		t.Helper()
+		program := filepath.Join(mysqld.Home(t, "mariadb"), "usr", "bin", words[0])
+		if out, err := exec.Command(program, append(words[1:], "-s", filepath.Join(dir, "d", name))...).CombinedOutput(); err != nil || len(out) > 0 {
+			t.Errorf("%s %s: %v: %s", words, name, err, out)
+		}
+	}
 	const ids = "select group_concat(id order by id) from d.%s where n is null"
 	for _, change := range []string{"insert d.%s values (5, null, null, 'f'); update d.%[1]s set n = null where id = 1; delete from d.%[1]s where id = 3", "repair table d.%s"} {
 		s = mysqld.StartPanda(t, dir)
@@ -45,22 +67,43 @@ func TestChecksumsWithoutNulls(t *testing.T) {
 		}
 		s.Stop()
 		for name := range tables {
-			check := exec.Command(filepath.Join(mysqld.Home(t, "mariadb"), "usr", "bin", "myisamchk"), "-e", "-s", filepath.Join(dir, "d", name))
-			if out, err := check.CombinedOutput(); err != nil || len(out) > 0 {
-				t.Errorf("myisamchk after "+change+": %[2]v: %s", name, err, out)
-			}
+			tool(name, "myisamchk", "--extend-check")
 		}
 	}
 
-	t.Run("rows of 1.0.0-rc1", func(t *testing.T) {
-		testenv.LongOnly(t)
-		s = mysqld.StartPandaBinary(t, mysqlcluster.BuildRelease(t, "1.0.0-rc1"), dir)
-		s.Must("insert d.dynamic values (6, null, null, null)")
-		s.Stop()
-		s = mysqld.StartPanda(t, dir)
-		expect(ids, "dynamic", "1,2,5,6")
-		s.Must("repair table d.dynamic")
-		expect(ids, "dynamic", "1,2,5,6")
-		expect("check table d.%s", "dynamic", "OK")
-	})
+	// Each of these steps leaves rows whose checksums are not of the kind that the header announces.
+	original := filepath.Join(t.TempDir(), "d")
+	if err := os.Rename(filepath.Join(dir, "d"), original); err != nil {
+		t.Fatal(err)
+	}
+	for name, step := range map[string]func(*testing.T){
+		"USE_FRM": func(t *testing.T) {
+			s = mysqld.StartPanda(t, dir)
+			s.Must("repair table d.dynamic use_frm")
+			s.Stop()
+		},
+		"unpacked": func(*testing.T) {
+			tool("dynamic", "myisampack", "--force")
+			tool("dynamic", "myisamchk", "--recover", "--quick")
+			tool("dynamic", "myisamchk", "--unpack")
+		},
+		"1.0.0-rc1": func(t *testing.T) {
+			testenv.LongOnly(t)
+			s = mysqld.StartPandaBinary(t, mysqlcluster.BuildRelease(t, "1.0.0-rc1"), dir)
+			s.Must("insert d.dynamic values (6, 6, null, null)")
+			s.Stop()
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			if err := errors.Join(os.RemoveAll(filepath.Join(dir, "d")), os.CopyFS(filepath.Join(dir, "d"), os.DirFS(original))); err != nil {
+				t.Fatal(err)
+			}
+			step(t)
+			s = mysqld.StartPanda(t, dir)
+			expect(ids, "dynamic", "1,2,5")
+			s.Must("repair table d.dynamic")
+			expect(ids, "dynamic", "1,2,5")
+			expect("check table d.%s", "dynamic", "OK")
+		})
+	}
 }

@@ -95,14 +95,13 @@ func TestPacked(t *testing.T) {
 			continue
 		}
 		s.Must("repair table %s", text.name) // 5.5.9 orders some keys differently when it inserts them one by one than when a tool sorts them
-		e := expected{text: text}
-		if e.ask(s, g); len(e.answers[0].rows) > 2 {
-			tables = append(tables, e)
+		if len(s.Query("select 1 from "+text.name+" limit 3")) == 3 {
+			tables = append(tables, expected{text: text})
 		}
 	}
 	s.Must("create table few (a int, b char(9), c varchar(300), d text, e int not null) engine=myisam")
 	s.Must("insert into few values (1, 'x', 'y', 'z', 0), (2, 'x', 'yy', '', 0), (70000, '', null, null, 0), (1, ' x', 'y', 'z', 0), (1, 'x', 'y', 'z', 0)")
-	tables = append(tables, expected{text: tableText{name: "few"}, answers: []answer{{rows: s.Query("select * from few")}}})
+	tables = append(tables, expected{text: tableText{name: "few"}})
 	s.Stop()
 	packed := 0
 	for _, e := range tables {
@@ -114,20 +113,17 @@ func TestPacked(t *testing.T) {
 		if out, err := exec.Command(filepath.Join(tools, "myisamchk"), "-rq", "-s", index).CombinedOutput(); err != nil {
 			t.Fatalf("%s: %v: %s", e.text.name, err, out)
 		}
+		clearSkipNulls(t, index)
 		packed++
 	}
 	if packed < len(tables)/2 {
 		t.Fatalf("only %d of %d tables could be packed", packed, len(tables))
 	}
-	// myisampack can change values: it turns a blank ucs2 column into zeros. MySQL therefore reads the packed tables again,
-	// except those with CHECKSUM=1 that MariaDB's myisamchk has marked as unreadable for it.
+	// The answers come from the packed tables, because myisampack can change values: it turns blank ucs2 into zeros.
 	s = mysqld.Start(t, dir)
 	s.Must("set names utf8mb4, time_zone='+00:00', sql_mode=''; use corpus")
 	for i := range tables {
-		if e := &tables[i]; s.Each("select 1 from "+e.text.name+" limit 1", nil) == nil {
-			e.answers = nil
-			e.ask(s, newGenerator(seed+uint64(i)))
-		}
+		tables[i].ask(s, newGenerator(seed+uint64(i)))
 	}
 	s.Stop()
 	wantIntact(t, dir)
