@@ -90,7 +90,7 @@ func TestChecksumsWithoutNulls(t *testing.T) {
 		"1.0.0-rc1": func(t *testing.T) {
 			testenv.LongOnly(t)
 			s = mysqld.StartPandaBinary(t, mysqlcluster.BuildRelease(t, "1.0.0-rc1"), dir)
-			s.Must("insert d.dynamic values (6, 6, null, null)")
+			s.Must("insert d.dynamic values (6, null, null, null)")
 			s.Stop()
 		},
 	} {
@@ -98,12 +98,20 @@ func TestChecksumsWithoutNulls(t *testing.T) {
 			if err := errors.Join(os.RemoveAll(filepath.Join(dir, "d")), os.CopyFS(filepath.Join(dir, "d"), os.DirFS(original))); err != nil {
 				t.Fatal(err)
 			}
-			step(t)
+			want := "1,2,5"
+			if step(t); name == "1.0.0-rc1" {
+				want += ",6"
+			}
 			s = mysqld.StartPanda(t, dir)
-			expect(ids, "dynamic", "1,2,5")
-			s.Must("repair table d.dynamic")
-			expect(ids, "dynamic", "1,2,5")
-			expect("check table d.%s", "dynamic", "OK")
+			expect(ids, "dynamic", want)
+			s.Must("check table d.dynamic; repair table d.dynamic")
+			s.Stop()
+			if out, err := exec.Command(testenv.Binary(t), "check", "--repair", dir).CombinedOutput(); err != nil {
+				t.Errorf("panda check --repair: %v: %s", err, out)
+			}
+			wantIntact(t, dir)
+			s = mysqld.StartPanda(t, dir)
+			expect(ids, "dynamic", want)
 		})
 	}
 }
