@@ -4,7 +4,9 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
+	"os"
 	"os/exec"
+	"os/signal"
 	"slices"
 	"strings"
 	"syscall"
@@ -63,16 +65,22 @@ func TestStalledImportIsExact(t *testing.T) {
 
 func TestImportEndedBySignals(t *testing.T) {
 	testenv.LongOnly(t)
-	for _, signal := range []syscall.Signal{syscall.SIGHUP, syscall.SIGKILL} {
+	// If the tests run under nohup, the import inherits the ignored SIGHUP and rightly keeps running. A handler, in
+	// contrast, is not inherited.
+	if signal.Ignored(syscall.SIGHUP) {
+		signal.Notify(make(chan os.Signal, 1), syscall.SIGHUP)
+		defer signal.Ignore(syscall.SIGHUP)
+	}
+	for _, sig := range []syscall.Signal{syscall.SIGHUP, syscall.SIGKILL} {
 		c := startLaterCopy(t, redistest.Redis8, true, func(master *redistest.Client) {
 			runLines(master, "", "set lock me pxat "+fmt.Sprint(time.Now().UnixMilli()+3600_000), "hsetex hash ex 3600 fields 1 f v")
 		})
 		c.catchUp(t)
-		c.tool.Process.Signal(signal)
+		c.tool.Process.Signal(sig)
 		if c.tool.exit(t) == 0 {
-			t.Errorf("%v ends the import without an error", signal)
+			t.Errorf("%v ends the import without an error", sig)
 		}
-		if signal == syscall.SIGKILL {
+		if sig == syscall.SIGKILL {
 			testenv.Await(t, "the end of its connection", func() bool { return !strings.Contains(string(c.target.Call("client", "list")), "panda-import") })
 			target := c.tool.Args[len(c.tool.Args)-1]
 			if code, printed := runProgram(t, exec.Command(program(t, "panda"), "import", "--restore-expiry", "--to", target)); code != 0 || !strings.Contains(printed, "of 2 keys") {
@@ -80,7 +88,7 @@ func TestImportEndedBySignals(t *testing.T) {
 			}
 		}
 		if got, want := fmt.Sprint(describeKeys(c.target)), fmt.Sprint(describeKeys(c.master)); got != want {
-			t.Errorf("after %v:\n got %s\nwant %s", signal, got, want)
+			t.Errorf("after %v:\n got %s\nwant %s", sig, got, want)
 		}
 	}
 }
