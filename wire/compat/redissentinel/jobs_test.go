@@ -76,7 +76,12 @@ func awaitWork(t *testing.T, queues []*queue) {
 		q.want(t, q.wanted+5)
 	}
 	for i, q := range queues {
-		testenv.Await(t, q.name+" to work", func() bool { return q.count("sent") >= q.wanted && q.count("done") > before[i] })
+		// A round has thousands of jobs, which take minutes on a busy machine. So only a standstill fails the test.
+		for sent := q.count("sent"); sent < q.wanted; sent = q.count("sent") {
+			goal := min(sent+100, q.wanted)
+			testenv.Await(t, fmt.Sprintf("%s to enqueue the jobs %d to %d", q.name, sent+1, goal), func() bool { return q.count("sent") >= goal })
+		}
+		testenv.Await(t, q.name+" to run a job", func() bool { return q.count("done") > before[i] })
 	}
 }
 
