@@ -94,24 +94,30 @@ func TestChecksumsWithoutNulls(t *testing.T) {
 			s.Stop()
 		},
 	} {
-		t.Run(name, func(t *testing.T) {
-			if err := errors.Join(os.RemoveAll(filepath.Join(dir, "d")), os.CopyFS(filepath.Join(dir, "d"), os.DirFS(original))); err != nil {
-				t.Fatal(err)
-			}
-			want := "1,2,5"
-			if step(t); name == "1.0.0-rc1" {
-				want += ",6"
-			}
-			s = mysqld.StartPanda(t, dir)
-			expect(ids, "dynamic", want)
-			s.Must("check table d.dynamic; repair table d.dynamic")
-			s.Stop()
-			if out, err := exec.Command(testenv.Binary(t), "check", "--repair", dir).CombinedOutput(); err != nil {
-				t.Errorf("panda check --repair: %v: %s", err, out)
-			}
-			wantIntact(t, dir)
-			s = mysqld.StartPanda(t, dir)
-			expect(ids, "dynamic", want)
-		})
+		for _, repair := range []string{"REPAIR TABLE", "panda check"} {
+			t.Run(name+"/"+repair, func(t *testing.T) {
+				if err := errors.Join(os.RemoveAll(filepath.Join(dir, "d")), os.CopyFS(filepath.Join(dir, "d"), os.DirFS(original))); err != nil {
+					t.Fatal(err)
+				}
+				want := "1,2,5"
+				if step(t); name == "1.0.0-rc1" {
+					want += ",6"
+				}
+				if repair == "REPAIR TABLE" {
+					s = mysqld.StartPanda(t, dir)
+					expect(ids, "dynamic", want)
+					if rows := s.Query("repair table d.dynamic"); string(rows[len(rows)-1][3]) != "OK" { // warnings precede the status
+						t.Errorf("REPAIR TABLE: %q", rows)
+					}
+					s.Stop()
+				} else if out, err := exec.Command(testenv.Binary(t), "check", "--repair", dir).CombinedOutput(); err != nil {
+					t.Errorf("panda check --repair: %v: %s", err, out)
+				}
+				wantIntact(t, dir)
+				s = mysqld.StartPanda(t, dir)
+				expect(ids, "dynamic", want)
+				expect("check table d.%s", "dynamic", "OK")
+			})
+		}
 	}
 }
