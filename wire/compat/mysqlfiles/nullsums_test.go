@@ -43,14 +43,14 @@ func TestChecksumsWithoutNulls(t *testing.T) {
 		t.Fatal(err)
 	}
 	var s *mysqld.Server
-	expect := func(statement, name, want string) {
+	expect := func(t *testing.T, statement, name, want string) {
 		t.Helper()
 		rows := s.Query(fmt.Sprintf(statement, name))
 		if len(rows) != 1 || string(rows[0][len(rows[0])-1]) != want {
 			t.Errorf(statement+": %q, want %s", name, rows, want)
 		}
 	}
-	tool := func(name string, words ...string) {
+	tool := func(t *testing.T, name string, words ...string) {
 		t.Helper()
 		program := filepath.Join(mysqld.Home(t, "mariadb"), "usr", "bin", words[0])
 		if out, err := exec.Command(program, append(words[1:], "-s", filepath.Join(dir, "d", name))...).CombinedOutput(); err != nil || len(out) > 0 {
@@ -61,13 +61,13 @@ func TestChecksumsWithoutNulls(t *testing.T) {
 	for _, change := range []string{"insert d.%s values (5, null, null, 'f'); update d.%[1]s set n = null where id = 1; delete from d.%[1]s where id = 3", "repair table d.%s"} {
 		s = mysqld.StartPanda(t, dir)
 		for name := range tables {
-			expect("check table d.%s", name, "OK")
+			expect(t, "check table d.%s", name, "OK")
 			s.Must(change, name)
-			expect(ids, name, "1,2,5")
+			expect(t, ids, name, "1,2,5")
 		}
 		s.Stop()
 		for name := range tables {
-			tool(name, "myisamchk", "--extend-check")
+			tool(t, name, "myisamchk", "--extend-check")
 		}
 	}
 
@@ -82,10 +82,10 @@ func TestChecksumsWithoutNulls(t *testing.T) {
 			s.Must("repair table d.dynamic use_frm")
 			s.Stop()
 		},
-		"unpacked": func(*testing.T) {
-			tool("dynamic", "myisampack", "--force")
-			tool("dynamic", "myisamchk", "--recover", "--quick")
-			tool("dynamic", "myisamchk", "--unpack")
+		"unpacked": func(t *testing.T) {
+			tool(t, "dynamic", "myisampack", "--force")
+			tool(t, "dynamic", "myisamchk", "--recover", "--quick")
+			tool(t, "dynamic", "myisamchk", "--unpack")
 		},
 		"1.0.0-rc1": func(t *testing.T) {
 			testenv.LongOnly(t)
@@ -105,7 +105,7 @@ func TestChecksumsWithoutNulls(t *testing.T) {
 				}
 				if repair == "REPAIR TABLE" {
 					s = mysqld.StartPanda(t, dir)
-					expect(ids, "dynamic", want)
+					expect(t, ids, "dynamic", want)
 					if rows := s.Query("repair table d.dynamic"); string(rows[len(rows)-1][3]) != "OK" { // warnings precede the status
 						t.Errorf("REPAIR TABLE: %q", rows)
 					}
@@ -115,8 +115,8 @@ func TestChecksumsWithoutNulls(t *testing.T) {
 				}
 				wantIntact(t, dir)
 				s = mysqld.StartPanda(t, dir)
-				expect(ids, "dynamic", want)
-				expect("check table d.%s", "dynamic", "OK")
+				expect(t, ids, "dynamic", want)
+				expect(t, "check table d.%s", "dynamic", "OK")
 			})
 		}
 	}

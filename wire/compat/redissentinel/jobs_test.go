@@ -76,7 +76,7 @@ func awaitWork(t *testing.T, queues []*queue) {
 		q.want(t, q.wanted+5)
 	}
 	for i, q := range queues {
-		// A round has thousands of jobs, which take minutes on a busy machine. So only a standstill fails the test.
+		// A round has thousands of jobs, which take minutes on a busy machine. So the limit applies to each 100 jobs.
 		for sent := q.count("sent"); sent < q.wanted; sent = q.count("sent") {
 			goal := min(sent+100, q.wanted)
 			testenv.Await(t, fmt.Sprintf("%s to enqueue the jobs %d to %d", q.name, sent+1, goal), func() bool { return q.count("sent") >= goal })
