@@ -21,3 +21,10 @@ func (p Personality) SortsWholeRows() bool { return p != MySQL84 }
 
 // ComparesLoggedRows reports whether UPDATE never writes an unchanged row while the binary log is in ROW format.
 func (p Personality) ComparesLoggedRows() bool { return p == MySQL84 }
+
+// UpdatesScannedTableInOrder reports whether a multi-table UPDATE assigns from left to right in the first table of its
+// join, even if no key restricts that table.
+func (p Personality) UpdatesScannedTableInOrder() bool { return p == MySQL84 }
+
+// UpdatesRightTableFirst reports whether a multi-table UPDATE assigns to the right table of a RIGHT JOIN before the left one.
+func (p Personality) UpdatesRightTableFirst() bool { return p == MySQL84 }

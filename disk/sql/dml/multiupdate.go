@@ -11,7 +11,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/expressions"
 )
 
-// A joinedUpdate is the state of an UPDATE of a join. It follows MySQL 5.5:
+// A joinedUpdate is the state of an UPDATE of a join. It follows MySQL:
 //
 //  1. For each joined row, the assignments run table by table, in the order of FROM. A row that matches several times
 //     keeps the values from its first match.

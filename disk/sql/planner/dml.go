@@ -127,10 +127,15 @@ func (s *scope) Values(c *ast.Column) (eval.Expression, error) {
 
 // A ModifyPlan is the plan of an UPDATE or DELETE: how its rows are found, and the new values of their columns.
 type ModifyPlan struct {
-	Select      *Select
-	Assignments []Assignment
-	Checks      []ViewCheck
-	starts      []joinStart // candidate first tables of a multi-table UPDATE, the most likely first
+	Select       *Select
+	Assignments  []Assignment
+	Checks       []ViewCheck
+	starts       []joinStart // candidate first tables of a multi-table UPDATE, the most likely first
+	singleRows   TableSet    // see classifyDerived
+	selective    TableSet    // see classifyDerived
+	constTables  TableSet    // see joinNest.constTables; only set with scansInOrder
+	rightFirst   bool        // see Personality.UpdatesRightTableFirst
+	scansInOrder bool        // see Personality.UpdatesScannedTableInOrder
 }
 
 // A ViewCheck is a view's WITH CHECK OPTION condition, which modified rows must satisfy.
@@ -225,11 +230,14 @@ func (p *Planner) planModify(sel *Select, from ast.TableRef, where ast.Expr, set
 			t.Used[i] = true
 		}
 	}
+	if several && len(sets) > 0 {
+		c.classifyDerived()
+	}
 	if err := p.completeDerived(sel); err != nil {
 		return nil, err
 	}
 	if all.keepConditionOrder = !several; several && len(sets) > 0 {
-		c.planJoinStarts()
+		c.planJoinStarts(p.Session.Personality)
 	}
 	p.optimize(sel, false)
 	rows := sel.rowSource()
