@@ -9,13 +9,14 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/executor"
 	"github.com/pandabeardb/panda/disk/sql/executor/spill"
 	"github.com/pandabeardb/panda/disk/sql/expressions"
+	"github.com/pandabeardb/panda/disk/sql/planner"
 )
 
 // A joinedUpdate is the state of an UPDATE of a join. It follows MySQL:
 //
-//  1. For each joined row, the assignments run table by table, in the order of FROM. A row that matches several times
-//     keeps the values from its first match.
-//  2. The table named by planner.ModifyPlan.UpdatedDuringJoin is written first. The others follow in the order of FROM.
+//  1. For each joined row, the assignments run table by table, in the order of planner.ModifyPlan.CompareFromOrder.
+//     A row that matches several times keeps the values from its first match.
+//  2. The table named by planner.ModifyPlan.UpdatedDuringJoin is written first. The others follow in that order.
 //
 // No row is written before the join has ended, so the statement's changes do not affect which rows match.
 type joinedUpdate struct {
@@ -34,7 +35,7 @@ func (u *Update) runMultiTable() error {
 	slices.SortFunc(u.targets, func(a, b updateTarget) int { return u.plan.CompareFromOrder(a.table, b.table) })
 	j := &joinedUpdate{Update: u, seen: spill.NewSet(expressions.SpillSpace(u.ctx))}
 	defer j.seen.Close()
-	first, visible := u.plan.UpdatedDuringJoin()
+	first, visible := u.plan.UpdatedDuringJoin(u.triggerAssigns)
 	for i := range u.targets {
 		t := &u.targets[i]
 		defer t.pending.close()
@@ -52,6 +53,12 @@ func (u *Update) runMultiTable() error {
 		err = u.applyPending(&u.targets[i])
 	}
 	return err
+}
+
+// triggerAssigns reports whether a BEFORE trigger of an updated table may assign a column.
+func (u *Update) triggerAssigns(t *planner.Table, column int) bool {
+	_, assignable := u.targets[0].writer.TriggerUses(t.Source, t.Table.Columns[column].Name)
+	return assignable
 }
 
 // assignDuringJoin computes the new values as the rows are found, and then writes the first table.

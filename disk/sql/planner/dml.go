@@ -230,7 +230,7 @@ func (p *Planner) planModify(sel *Select, from ast.TableRef, where ast.Expr, set
 			t.Used[i] = true
 		}
 	}
-	if several && len(sets) > 0 {
+	if several && len(sets) > 0 && p.Session.Personality.UpdatesScannedTableInOrder() {
 		c.classifyDerived()
 	}
 	if err := p.completeDerived(sel); err != nil {

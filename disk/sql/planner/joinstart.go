@@ -29,10 +29,11 @@ const (
 
 // A joinStart is a table that depends on no other one, so that a join can begin with it.
 type joinStart struct {
-	table  *Table
-	lookup keyLookup
-	key    *disk.Index // of a lookup
-	rank   int         // orders starts with the same kind of lookup, the highest first
+	table   *Table
+	lookup  keyLookup
+	key     *disk.Index // of a lookup
+	rank    int         // orders starts with the same kind of lookup, the highest first
+	inOrder bool        // later assignments may see its new values even without a lookup
 }
 
 // planJoinStarts sorts the candidate first tables of the join by their kind of lookup, their rank, and then their position
@@ -60,7 +61,11 @@ func (c *ModifyPlan) planJoinStarts(p personality.Personality) {
 	if len(c.starts) == 0 || !c.passesValuesOn(c.starts[0].table) {
 		return
 	}
-	if lookup := c.starts[0].lookup; lookup == uniqueLookup || lookup != prefixLookup && !c.scansInOrder {
+	switch start := &c.starts[0]; {
+	case start.lookup == uniqueLookup, start.lookup == noLookup && !start.inOrder:
+		return
+	case len(c.starts) > 1 && (start.lookup == noLookup || start.lookup == listLookup && !(start.key.Unique && len(start.key.Parts) == 1)):
+		*start = joinStart{table: start.table} // imposing this order could scan and lock a large table for a few rows
 		return
 	}
 	first := c.starts[0].table // all joined rows that come from one row of the first table must be adjacent
@@ -78,16 +83,20 @@ func (c *ModifyPlan) rankStart(t *Table) joinStart {
 	const (
 		updated = 1 << iota
 		filtered
+		ranged  // a condition restricts an index
 		scanned // no index finds its rows from those of another table
 	)
-	start, joinable, restricted := joinStart{table: t}, t.Derived != nil && t.Derived.hasFrom(), c.selective.Has(t.Number)
+	start, joinable := joinStart{table: t, inOrder: true}, t.Derived != nil && t.Derived.hasFrom()
 	for _, condition := range c.Select.nest.conditions {
 		if !readsOnly(condition.expr, t) {
 			x, y := equatedOperands(condition.expr)
 			joinable = joinable || t.indexStartingWith(x) != nil || t.indexStartingWith(y) != nil
 			continue
 		}
-		restricted = true
+		start.rank |= filtered
+		if column := testedColumn(condition.expr); column != nil && t.indexStartingWith(column) != nil {
+			start.rank |= ranged
+		}
 		if in, ok := condition.expr.(*expressions.In); ok && !in.Not && start.key == nil {
 			if key := t.indexStartingWith(in.X); key != nil && allKeyValues(in.X.(*eval.Column), in.List) {
 				start.lookup, start.key = listLookup, key
@@ -97,7 +106,7 @@ func (c *ModifyPlan) rankStart(t *Table) joinStart {
 	if !joinable {
 		start.rank |= scanned
 	}
-	if restricted {
+	if c.selective.Has(t.Number) {
 		start.rank |= filtered
 	}
 	if c.updates(t) {
@@ -110,16 +119,20 @@ func (c *ModifyPlan) rankStart(t *Table) joinStart {
 // other tables. It must run before the statement's conditions are pushed into them.
 func (c *ModifyPlan) classifyDerived() {
 	for _, t := range c.Select.Tables {
-		if t.Derived == nil || len(t.Derived.Selects) != 1 {
-			continue
-		}
-		s := t.Derived.Selects[0]
-		if s.isWrittenForOneRow() {
+		if s := t.soleSelect(); s != nil && s.isWrittenForOneRow() {
 			c.singleRows.Add(t.Number)
-		} else if !s.Grouped && s.nest.hasConditions() {
+		} else if s != nil && !s.Grouped && s.nest.hasConditions() {
 			c.selective.Add(t.Number)
 		}
 	}
+}
+
+// soleSelect returns the SELECT of a derived table that has only one, or nil.
+func (t *Table) soleSelect() *Select {
+	if t.Derived == nil || len(t.Derived.Selects) != 1 {
+		return nil
+	}
+	return t.Derived.Selects[0]
 }
 
 // isWrittenForOneRow reports whether LIMIT 1, fixed group keys or unique lookups allow at most one row.
@@ -134,8 +147,13 @@ func (s *Select) isWrittenForOneRow() bool {
 		column, ok := key.Expr.(*eval.Column)
 		return !ok || !containsColumn(equal, column)
 	}
-	return s.Grouped && !slices.ContainsFunc(s.Group, varies) ||
-		!slices.ContainsFunc(s.Tables, func(t *Table) bool { return t.bestLookup(equal, null).lookup != uniqueLookup })
+	hasMany := func(t *Table) bool {
+		if inner := t.soleSelect(); inner != nil {
+			return !inner.isWrittenForOneRow()
+		}
+		return !t.isStored() || t.isVirtual() || t.exactRows() != 1 && t.bestLookup(equal, null).lookup != uniqueLookup
+	}
+	return s.Grouped && !slices.ContainsFunc(s.Group, varies) || !slices.ContainsFunc(s.Tables, hasMany)
 }
 
 // hasFrom reports whether a query reads tables, and does not just list rows.

@@ -242,7 +242,6 @@ type Table struct {
 	OuterJoined     bool              // written on the inner side of an outer join, even if that join was simplified
 	deferred        *deferral         // set until completeDerived has run
 	enforced        []eval.Expression // conditions on a derived table that its query applies, too
-	narrowed        bool              // its query has received conditions of the enclosing one
 	hints           []ast.IndexHint
 	planner         *Planner
 	sampled         *statistics.Sample

@@ -103,7 +103,7 @@ func (t *Table) pushConditions(conditions []conjunct) {
 		}
 		if tested.Row == t.Number {
 			if t.Derived.pushCondition(c.expr, tested, tested.Column) {
-				t.enforced, t.narrowed = append(t.enforced, c.expr), true
+				t.enforced = append(t.enforced, c.expr)
 			}
 			continue
 		}
@@ -113,7 +113,7 @@ func (t *Table) pushConditions(conditions []conjunct) {
 				own, other = other, own
 			}
 			if own != nil && own.Row == t.Number && sameColumn(other, tested) && holdsSameValues(own.Definition, tested.Definition) && !contains[*expressions.Like](c.expr) {
-				t.narrowed = t.Derived.pushCondition(c.expr, tested, own.Column) || t.narrowed
+				t.Derived.pushCondition(c.expr, tested, own.Column)
 				break
 			}
 		}

@@ -9,8 +9,8 @@ import (
 )
 
 // UpdatedDuringJoin returns the table that a multi-table UPDATE writes before the others, or nil. The result `visible`
-// reports that later assignments see that table's new values.
-func (c *ModifyPlan) UpdatedDuringJoin() (t *Table, visible bool) {
+// reports that later assignments see that table's new values. The callback reports whether a trigger may assign a column.
+func (c *ModifyPlan) UpdatedDuringJoin(triggerAssigns func(t *Table, column int) bool) (t *Table, visible bool) {
 	if len(c.starts) == 0 {
 		return nil, false
 	}
@@ -30,9 +30,9 @@ func (c *ModifyPlan) UpdatedDuringJoin() (t *Table, visible bool) {
 		return nil, false
 	case first.lookup != noLookup && c.assignsAny(t, indexColumns(first.key)):
 		return nil, false
-	case first.lookup == noLookup && c.scansInOrder && c.restrictsAssignedKey(t):
+	case c.scansInOrder && c.mayMoveRows(first, triggerAssigns):
 		return nil, false
-	case first.lookup != noLookup || c.scansInOrder:
+	case first.lookup != noLookup || first.inOrder:
 		return t, true
 	case c.readsAssignedColumn(t):
 		return nil, false
@@ -45,7 +45,8 @@ func (c *ModifyPlan) updatesOthers(t *Table) bool {
 }
 
 // joinsOnAssignedColumn reports whether another table is joined by a column of the first one that the statement assigns.
-// Lookup keys and conditions on const tables do not count, because MySQL evaluates them before the join.
+// MySQL overlooks the column if it is part of the first table's lookup key, is looked up in the other table's index, or
+// is only compared with const tables.
 func (c *ModifyPlan) joinsOnAssignedColumn(first joinStart) bool {
 	return slices.ContainsFunc(c.Assignments, func(a Assignment) bool {
 		if a.Table != first.table || first.key != nil && hasWholeColumn(first.key.Parts, a.Column) {
@@ -53,18 +54,34 @@ func (c *ModifyPlan) joinsOnAssignedColumn(first joinStart) bool {
 		}
 		return c.Select.nest.anyCondition(func(e eval.Expression) bool {
 			reads, _ := tablesRead(e)
-			return namesColumn(e, a.Table, a.Column) && !reads.Without(c.constTables).SubsetOf(tableSetOf(a.Table.Number))
+			return namesColumn(e, a.Table, a.Column) && !reads.Without(c.constTables).SubsetOf(tableSetOf(a.Table.Number)) &&
+				!c.searchesOtherIndex(e, a.Table)
 		})
 	})
 }
 
-// restrictsAssignedKey reports whether a condition may find the rows of t through an index that the statement changes.
-func (c *ModifyPlan) restrictsAssignedKey(t *Table) bool {
-	return slices.ContainsFunc(t.Table.Indexes, func(x disk.Index) bool {
-		return t.canSearch(&x) && c.assignsAny(t, indexColumns(&x)) && slices.ContainsFunc(c.Select.nest.conditions, func(c conjunct) bool {
-			return readsOnly(c.expr, t) && namesColumn(c.expr, t, x.Parts[0].Column)
-		})
+// searchesOtherIndex reports whether a condition is an equality that an index of a table other than t can evaluate.
+func (c *ModifyPlan) searchesOtherIndex(condition eval.Expression, t *Table) bool {
+	x, y := equatedOperands(condition)
+	return slices.ContainsFunc(c.Select.Tables, func(other *Table) bool {
+		return other != t && (other.indexStartingWith(x) != nil || other.indexStartingWith(y) != nil)
 	})
+}
+
+// mayMoveRows reports whether MySQL 8 assumes that the join could find an updated row of its first table again: because
+// a trigger names the primary key, or the statement assigns a partitioning column or an index that a range may search.
+func (c *ModifyPlan) mayMoveRows(first joinStart, triggerAssigns func(*Table, int) bool) bool {
+	t := first.table
+	return t.isClustered() && slices.ContainsFunc(t.PrimaryKeyColumns(), func(at int) bool { return triggerAssigns(t, at) }) ||
+		slices.ContainsFunc(c.Assignments, func(a Assignment) bool { return a.Table == t && t.Source.Partitioner != nil && t.prunesBy(a.Column) }) ||
+		first.lookup == noLookup && slices.ContainsFunc(c.Select.nest.conditions, func(condition conjunct) bool {
+			column := testedColumn(condition.expr)
+			if column == nil {
+				return false
+			}
+			key := t.indexStartingWith(column)
+			return key != nil && c.assignsAny(t, indexColumns(key))
+		})
 }
 
 // CompareFromOrder compares two base tables by their position in FROM. Their numbers put the right table of a RIGHT JOIN
@@ -80,12 +97,15 @@ func (c *ModifyPlan) CompareFromOrder(a, b *Table) int {
 }
 
 // isSystemTable reports whether a table can begin the join and is known to have one row. MySQL reads it before all others.
-// MySQL 5.5 counts the rows of a derived table without the statement's conditions, and MySQL 8 only looks at its text.
 func (c *ModifyPlan) isSystemTable(t *Table) bool {
-	if t.Derived != nil && (c.scansInOrder || t.narrowed) && !c.singleRows.Has(t.Number) {
+	if !slices.ContainsFunc(c.starts, func(s joinStart) bool { return s.table == t }) {
 		return false
 	}
-	return slices.ContainsFunc(c.starts, func(s joinStart) bool { return s.table == t }) && !(t.isStored() && t.isVirtual()) && t.exactRows() == 1
+	if t.Derived != nil && c.scansInOrder { // MySQL 8 only looks at the text. The row count stands in for the value of LIMIT ?.
+		s := t.soleSelect()
+		return c.singleRows.Has(t.Number) || s != nil && s.Limit != nil && t.exactRows() == 1
+	}
+	return !(t.isStored() && t.isVirtual()) && t.exactRows() == 1
 }
 
 // readsAssignedColumn reports whether the value of some assignment reads a column of t that the statement also assigns.
