@@ -55,7 +55,7 @@ func (u *Update) runMultiTable() error {
 	return err
 }
 
-// triggerAssigns reports whether a BEFORE trigger of an updated table may assign a column.
+// triggerAssigns reports whether a BEFORE trigger of an updated table names a column in NEW, and so may assign it.
 func (u *Update) triggerAssigns(t *planner.Table, column int) bool {
 	_, assignable := u.targets[0].writer.TriggerUses(t.Source, t.Table.Columns[column].Name)
 	return assignable

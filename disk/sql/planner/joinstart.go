@@ -36,6 +36,11 @@ type joinStart struct {
 	inOrder bool        // later assignments may see its new values even without a lookup
 }
 
+// listsRows reports whether each value of the start's IN list finds at most one row.
+func (s *joinStart) listsRows() bool {
+	return s.lookup == listLookup && s.key.Unique && len(s.key.Parts) == 1
+}
+
 // planJoinStarts sorts the candidate first tables of the join by their kind of lookup, their rank, and then their position
 // in the statement.
 func (c *ModifyPlan) planJoinStarts(p personality.Personality) {
@@ -64,7 +69,7 @@ func (c *ModifyPlan) planJoinStarts(p personality.Personality) {
 	switch start := &c.starts[0]; {
 	case start.lookup == uniqueLookup, start.lookup == noLookup && !start.inOrder:
 		return
-	case len(c.starts) > 1 && (start.lookup == noLookup || start.lookup == listLookup && !(start.key.Unique && len(start.key.Parts) == 1)):
+	case len(c.starts) > 1 && (start.lookup == noLookup || start.lookup == listLookup && !start.listsRows()):
 		*start = joinStart{table: start.table} // imposing this order could scan and lock a large table for a few rows
 		return
 	}
@@ -97,7 +102,7 @@ func (c *ModifyPlan) rankStart(t *Table) joinStart {
 		if column := testedColumn(condition.expr); column != nil && t.indexStartingWith(column) != nil {
 			start.rank |= ranged
 		}
-		if in, ok := condition.expr.(*expressions.In); ok && !in.Not && start.key == nil {
+		if in, ok := condition.expr.(*expressions.In); ok && !in.Not && !start.listsRows() {
 			if key := t.indexStartingWith(in.X); key != nil && allKeyValues(in.X.(*eval.Column), in.List) {
 				start.lookup, start.key = listLookup, key
 			}
@@ -115,13 +120,17 @@ func (c *ModifyPlan) rankStart(t *Table) joinStart {
 	return start
 }
 
-// classifyDerived finds the derived tables whose own text limits them to one row, and those that only filter the rows of
-// other tables. It must run before the statement's conditions are pushed into them.
+// classifyDerived finds the derived tables whose own text limits them to one row, and those that have a filter or a
+// LIMIT. It must run before the statement's conditions are pushed into them.
 func (c *ModifyPlan) classifyDerived() {
+	isFilter := func(c conjunct) bool {
+		reads, _ := tablesRead(c.expr)
+		return reads.Count() == 1
+	}
 	for _, t := range c.Select.Tables {
 		if s := t.soleSelect(); s != nil && s.isWrittenForOneRow() {
 			c.singleRows.Add(t.Number)
-		} else if s != nil && !s.Grouped && s.nest.hasConditions() {
+		} else if s != nil && (s.Limit != nil || slices.ContainsFunc(s.nest.conditions, isFilter)) {
 			c.selective.Add(t.Number)
 		}
 	}
@@ -153,7 +162,7 @@ func (s *Select) isWrittenForOneRow() bool {
 		}
 		return !t.isStored() || t.isVirtual() || t.exactRows() != 1 && t.bestLookup(equal, null).lookup != uniqueLookup
 	}
-	return s.Grouped && !slices.ContainsFunc(s.Group, varies) || !slices.ContainsFunc(s.Tables, hasMany)
+	return !s.Rollup && (s.Grouped && !slices.ContainsFunc(s.Group, varies) || !slices.ContainsFunc(s.Tables, hasMany))
 }
 
 // hasFrom reports whether a query reads tables, and does not just list rows.

@@ -101,7 +101,7 @@ func (c *ModifyPlan) isSystemTable(t *Table) bool {
 	if !slices.ContainsFunc(c.starts, func(s joinStart) bool { return s.table == t }) {
 		return false
 	}
-	if t.Derived != nil && c.scansInOrder { // MySQL 8 only looks at the text. The row count stands in for the value of LIMIT ?.
+	if t.Derived != nil && c.scansInOrder { // MySQL 8 only looks at the text. Under a LIMIT, which may be a parameter, panda counts the rows.
 		s := t.soleSelect()
 		return c.singleRows.Has(t.Number) || s != nil && s.Limit != nil && t.exactRows() == 1
 	}
