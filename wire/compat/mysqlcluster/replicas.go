@@ -5,7 +5,10 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"testing"
+
+	"github.com/pandabeardb/panda/internal/testenv"
 )
 
 // Dissimilar returns Options for three nodes that differ in their time zones and in the options that affect tables. The
@@ -54,7 +57,12 @@ func (c *Cluster) CheckReplicas(earlier Status) error {
 			return fmt.Errorf("node %d: %s", n.Number, line)
 		}
 	}
-	now := c.Status()
+	// After a restart, a shard transfers its leadership back to the preferred node, and has no leader for a moment.
+	var now Status
+	testenv.Await(c.t, "every shard to have a leader", func() bool {
+		now = c.Status()
+		return !slices.ContainsFunc(now.MySQL.Shards, func(s Shard) bool { return s.State == "no leader" })
+	})
 	for _, shard := range now.MySQL.Shards {
 		if shard.State != "ok" {
 			return fmt.Errorf("shard %d: %s", shard.Shard, shard.State)
