@@ -62,7 +62,7 @@ func (c *Cluster) CheckReplicas(earlier Status) error {
 	testenv.Await(c.t, "every shard to have a leader", func() bool {
 		now = c.Status()
 		return !slices.ContainsFunc(now.MySQL.Shards, func(s Shard) bool { return s.State == "no leader" })
-	})
+	}, func() string { return fmt.Sprintf("%+v", now.MySQL.Shards) })
 	for _, shard := range now.MySQL.Shards {
 		if shard.State != "ok" {
 			return fmt.Errorf("shard %d: %s", shard.Shard, shard.State)
