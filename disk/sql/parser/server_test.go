@@ -4,9 +4,11 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"maps"
 	"math/rand"
 	"os"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -99,19 +101,33 @@ func TestStatements(t *testing.T) {
 	}
 }
 
-// TestSyntaxErrors compares syntax errors with a real server, after removing or inserting a word in each statement.
+// TestSyntaxErrors compares syntax errors with a real server, after removing, replacing or inserting a token in each
+// statement. The long tier tries every such mutation, and the other tiers try one for each statement.
 func TestSyntaxErrors(t *testing.T) {
 	j := newJudge(t)
-	seed, rounds := testenv.Seed(t), testenv.Scale(1, 20)
-	r := rand.New(rand.NewSource(int64(seed)))
-	statements := read(t, statementsFile)
-	for range rounds {
-		for _, s := range statements {
-			s = mutate(r, s)
-			if want, got := j.refusal(s), refusal(s); got != want && want != "unknown" && !isKnownDifference(s, got, want) {
+	r := rand.New(rand.NewSource(int64(testenv.Seed(t))))
+	unseen := maps.Clone(knownDifferences)
+	for _, statement := range read(t, statementsFile) {
+		texts := mutations(statement)
+		if !testenv.Long() {
+			texts = []string{texts[r.Intn(len(texts))]}
+		}
+		for _, s := range texts {
+			want, got := j.refusal(s), refusal(s)
+			if got == want || want == "unknown" {
+				continue
+			}
+			names := matchingDifferences(s, got, want)
+			if len(names) == 0 {
 				t.Errorf("%s\n got %s\nwant %s", s, got, want)
 			}
+			for _, name := range names {
+				delete(unseen, name)
+			}
 		}
+	}
+	if testenv.Long() && len(unseen) > 0 {
+		t.Errorf("these known differences no longer occur: %q", slices.Sorted(maps.Keys(unseen)))
 	}
 }
 
@@ -124,7 +140,7 @@ var knownDifferences = map[string]*regexp.Regexp{
 	"the position of a function call in a column list":                   regexp.MustCompile(`^INSERT t \(a, t\.b \( .*(\| 1064 [^|]*){2}$`),
 	"the position of an error in a parenthesized table or query":         regexp.MustCompile(`^SELECT a FROM +\(.*(UNION|ORDER BY).*(\| 1064 [^|]*){2}$`),
 	"the position of an error in a variable with two scopes":             regexp.MustCompile(`@@global\. global .*(\| 1064 [^|]*){2}$`),
-	"panda resolves the variables of a program after parsing":            regexp.MustCompile(`^CREATE .*\| (1064|1323) .*\| 1327 `),
+	"panda resolves the variables of a program after parsing":            regexp.MustCompile(`^CREATE .*\| ((1064|1323) .*| )\| 1327 `),
 	"a misplaced or repeated clause is followed by a syntax error":       regexp.MustCompile(`\| (1221 Incorrect usage of UPDATE|1225) .*\| 1064 `),
 	"TABLE is a query of MySQL 8":                                        regexp.MustCompile(`^( *|[ (]+|CREATE .*)TABLE .*\| 1064 [^|]* near 'TABLE [^|]*$`),
 	"MySQL 8 has an alias in DELETE":                                     regexp.MustCompile(`^DELETE [A-Z_ ]*FROM +\w+ +[a-z]\w*[^|]*\|  \| 1064 `),
@@ -135,35 +151,48 @@ var knownDifferences = map[string]*regexp.Regexp{
 	"MySQL 8 has default expressions":                                    regexp.MustCompile(`DEFAULT +\(.*\| 1064 .*\| 1064 [^|]* near '\(`),
 	"MySQL 8 has WHERE without FROM":                                     regexp.MustCompile(`^SELECT \S+ +WHERE .*\| 1064 [^|]* near 'WHERE [^|]*$`),
 	"MySQL accepts a comma at the start of IGNORE_SERVER_IDS":            regexp.MustCompile(`IGNORE_SERVER_IDS=\( *,[^|]*\| 1064 `),
+	"the position of an error after a subquery that lacks FROM":          regexp.MustCompile(`\( SELECT \w+ CROSS JOIN .*(\| 1064 [^|]*){2}$`),
+	"the position of an error after DEFAULT TIMESTAMP":                   regexp.MustCompile(`DEFAULT +TIMESTAMP .*\| 1064 [^|]* near 'TIMESTAMP [^|]*\| 1064 `),
+	"the position of an error after UNTIL as a label":                    regexp.MustCompile(`UNTIL +: .*\| 1064 [^|]* near ':[^|]*\| 1064 `),
+	"the position of an error after FETCH NEXT without FROM":             regexp.MustCompile(`FETCH NEXT +INTO .*\| 1064 .*\| 1064 [^|]* near 'INTO `),
+	"panda accepts a keyword as the name of a full-text parser":          regexp.MustCompile(`WITH +PARSER +[A-Z_]+ .*\| 1064 [^|]* near '[A-Z_]+ x?\)`),
+	"panda accepts COLLATE BINARY without quotes":                        regexp.MustCompile(`COLLATE +BINARY.*\| (1253 [^|]*| )\| 1064 [^|]* near 'BINARY`),
+	"MySQL 8 has fractional seconds":                                     regexp.MustCompile(`(DATETIME|TIMESTAMP) \(\d+\).*\| 1064 [^|]* near '\(\d+\)[^|]*$`),
+	"MySQL 8 has a union in a parenthesized operand of UNION":            regexp.MustCompile(`UNION +\(SELECT 1 UNION .*\| 1064 .*\| 1064 [^|]* near 'UNION `),
+	"MySQL 8 has RENAME KEY":                                             regexp.MustCompile(`RENAME +KEY .*\| 1064 .*\| 1064 [^|]* near 'KEY `),
+	"MySQL 8 has IF NOT EXISTS for routines":                             regexp.MustCompile(`^CREATE PROCEDURE +IF .*\| 1064 .*\| 1064 [^|]* near 'IF `),
 }
 
-func isKnownDifference(text, got, want string) bool {
-	for _, pattern := range knownDifferences {
+// matchingDifferences returns the names of the known differences that explain two different errors.
+func matchingDifferences(text, got, want string) (names []string) {
+	for name, pattern := range knownDifferences {
 		if pattern.MatchString(text + " | " + got + " | " + want) {
-			return true
+			names = append(names, name)
 		}
 	}
-	return false
+	return names
 }
 
-func mutate(r *rand.Rand, text string) string {
+// mutations returns every text that results from removing one token of a statement, replacing it with one of the
+// statement's tokens, or inserting one of them before it. A statement of a single token is returned unchanged.
+func mutations(text string) (texts []string) {
 	p := newParser([]byte(text), &Options{})
 	var tokens []lexer.Token
 	for ; !p.Is(lexer.EOF) && !p.Is(lexer.Illegal); p.Next() {
 		tokens = append(tokens, p.Tok)
 	}
 	if len(tokens) < 2 {
-		return text
+		return []string{text}
 	}
-	a, b := tokens[r.Intn(len(tokens))], tokens[r.Intn(len(tokens))]
-	other := " " + text[b.From:b.To] + " "
-	switch r.Intn(3) {
-	case 0:
-		other = ""
-	case 1:
-		other += text[a.From:a.To]
+	for _, a := range tokens {
+		texts = append(texts, text[:a.From]+text[a.To:])
+		for _, b := range tokens {
+			head := text[:a.From] + " " + text[b.From:b.To] + " "
+			texts = append(texts, head+text[a.To:], head+text[a.From:])
+		}
 	}
-	return text[:a.From] + other + text[a.To:]
+	slices.Sort(texts)
+	return slices.Compact(texts)
 }
 
 // TestWords checks, against a real server, where each keyword may be used as a name.
