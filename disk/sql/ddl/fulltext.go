@@ -9,10 +9,18 @@ import (
 	"github.com/pandabeardb/panda/disk/words"
 )
 
+// checkParser refuses a WITH PARSER clause that names a plugin, because panda loads none.
+func checkParser(name string) error {
+	if name != "" && !strings.EqualFold(name, words.NgramParser) {
+		return errno.New(errno.FunctionNotDefined, name)
+	}
+	return nil
+}
+
 // checkInnoDBFulltext validates a FULLTEXT index of an InnoDB table.
 func checkInnoDBFulltext(t *disk.Table, x *disk.Index) error {
-	if parser := string(x.Parser); parser != "" && !strings.EqualFold(parser, words.NgramParser) {
-		return errno.New(errno.FunctionNotDefined, parser)
+	if err := checkParser(string(x.Parser)); err != nil {
+		return err
 	}
 	for _, p := range x.Parts {
 		c := &t.Columns[p.Column]

@@ -90,6 +90,9 @@ func (d *Builder) addKey(k *ast.Key, flags uint16) error {
 		x.Algorithm = usingHash
 	}
 	if k.Fulltext {
+		if err := checkParser(k.Parser); err != nil {
+			return err
+		}
 		x.Flags |= disk.IndexFulltext
 		x.Parser = []byte(k.Parser)
 	}

@@ -15,6 +15,9 @@ import (
 // Library returns a function that scans a table. The table must have a FULLTEXT index on exactly these columns. A
 // search in boolean mode needs neither the index nor the scan.
 func (s *scope) Library(columns []*eval.Column, boolean bool) (scan func(ctx *eval.Context, each func(*disk.Row)) error, err error) {
+	if s.planner.needsParser(columns) {
+		return nil, errno.New(errno.NotSupportedYet, "WITH PARSER in MyISAM")
+	}
 	if _, derived := s.planner.derivedColumns[columns[0]]; derived && boolean { // whatever the engine below the derived table
 		return nil, nil
 	}
@@ -51,6 +54,20 @@ func (s *scope) Library(columns []*eval.Column, boolean bool) (scan func(ctx *ev
 			each(row)
 		}
 	}, nil
+}
+
+// needsParser reports whether the FULLTEXT index on exactly these columns was defined WITH PARSER. Only InnoDB has such a
+// parser, and the default one would find other rows.
+func (p *Planner) needsParser(columns []*eval.Column) bool {
+	stored := make([]*eval.Column, len(columns))
+	for i, c := range columns {
+		if stored[i] = p.storedColumnOf(c); stored[i] == nil {
+			return false
+		}
+	}
+	t := p.byNumber[stored[0].Row]
+	at := t.FulltextIndex(stored)
+	return at >= 0 && len(t.Table.Indexes[at].Parser) > 0
 }
 
 // StoredIndex returns the FULLTEXT index on exactly these columns of an InnoDB table, which needs one in every mode.
