@@ -23,6 +23,8 @@ type FulltextScope interface {
 	WordIndex(columns []*eval.Column) func() *fulltext.Index
 	// StoredIndex returns the index of the columns, or nil if their table is not a disk.WordIndexer.
 	StoredIndex(columns []*eval.Column) (*StoredIndex, error)
+	// NeedsParser reports whether the columns have an index that was defined WITH PARSER.
+	NeedsParser(columns []*eval.Column) bool
 }
 
 // A Match is MATCH ... AGAINST.
@@ -35,6 +37,10 @@ type Match struct {
 	scan    func(ctx *eval.Context, each func(*disk.Row)) error
 	index   func() *fulltext.Index // nil: there is none
 	typ     values.Type
+
+	// lacksParser is set for a MyISAM index WITH PARSER, in which the default parser would find other rows. The MATCH
+	// fails when it is evaluated, not when it is compiled, so that a view that contains it can be dumped and loaded.
+	lacksParser bool
 }
 
 // matchDigits is the display length of a MATCH result.
@@ -84,7 +90,9 @@ func (c *compiler) compileMatch(e *ast.Match) (eval.Expression, error) {
 			return m, err
 		}
 		m.scan, err = library.Library(m.Columns, e.Boolean)
-		m.index = library.WordIndex(m.Columns)
+		if m.lacksParser = library.NeedsParser(m.Columns); !m.lacksParser {
+			m.index = library.WordIndex(m.Columns)
+		}
 	case !e.Boolean:
 		err = errno.New(errno.FtMatchingKeyNotFound)
 	}
@@ -121,6 +129,10 @@ func (m *Match) Print(b *strings.Builder) {
 }
 
 func (m *Match) Eval(ctx *eval.Context) values.Value {
+	if m.lacksParser {
+		ctx.Fail(errno.New(errno.NotSupportedYet, "WITH PARSER in MyISAM"))
+		return values.Value{}
+	}
 	a, columns := m.state(ctx), m.Columns
 	if m.Stored != nil {
 		columns = m.Stored.Columns

@@ -155,7 +155,7 @@ var knownDifferences = map[string]*regexp.Regexp{
 	"the position of an error after DEFAULT TIMESTAMP":                   regexp.MustCompile(`DEFAULT +TIMESTAMP .*\| 1064 [^|]* near 'TIMESTAMP [^|]*\| 1064 `),
 	"the position of an error after UNTIL as a label":                    regexp.MustCompile(`UNTIL +: .*\| 1064 [^|]* near ':[^|]*\| 1064 `),
 	"the position of an error after FETCH NEXT without FROM":             regexp.MustCompile(`FETCH NEXT +INTO .*\| 1064 .*\| 1064 [^|]* near 'INTO `),
-	"panda accepts a keyword as the name of a full-text parser":          regexp.MustCompile(`WITH +PARSER +[A-Z_]+ .*\| 1064 [^|]* near '[A-Z_]+ x?\)`),
+	"panda accepts a keyword as the name of a full-text parser":          regexp.MustCompile(`WITH +PARSER +[A-Z_]+ .*\| 1064 [^|]* near '[A-Z_]+ x?\)[^|]*$`),
 	"panda accepts COLLATE BINARY without quotes":                        regexp.MustCompile(`COLLATE +BINARY.*\| (1253 [^|]*| )\| 1064 [^|]* near 'BINARY`),
 	"MySQL 8 has fractional seconds":                                     regexp.MustCompile(`(DATETIME|TIMESTAMP) \(\d+\).*\| 1064 [^|]* near '\(\d+\)[^|]*$`),
 	"MySQL 8 has a union in a parenthesized operand of UNION":            regexp.MustCompile(`UNION +\(SELECT 1 UNION .*\| 1064 .*\| 1064 [^|]* near 'UNION `),

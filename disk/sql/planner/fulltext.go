@@ -15,9 +15,6 @@ import (
 // Library returns a function that scans a table. The table must have a FULLTEXT index on exactly these columns. A
 // search in boolean mode needs neither the index nor the scan.
 func (s *scope) Library(columns []*eval.Column, boolean bool) (scan func(ctx *eval.Context, each func(*disk.Row)) error, err error) {
-	if s.planner.needsParser(columns) {
-		return nil, errno.New(errno.NotSupportedYet, "WITH PARSER in MyISAM")
-	}
 	if _, derived := s.planner.derivedColumns[columns[0]]; derived && boolean { // whatever the engine below the derived table
 		return nil, nil
 	}
@@ -56,18 +53,18 @@ func (s *scope) Library(columns []*eval.Column, boolean bool) (scan func(ctx *ev
 	}, nil
 }
 
-// needsParser reports whether the FULLTEXT index on exactly these columns was defined WITH PARSER. Only InnoDB has such a
-// parser, and the default one would find other rows.
-func (p *Planner) needsParser(columns []*eval.Column) bool {
+// NeedsParser reports whether MySQL could search these columns through a FULLTEXT index that was defined WITH PARSER.
+// An index hint can select any such index, and a MATCH may repeat a column.
+func (s *scope) NeedsParser(columns []*eval.Column) bool {
 	stored := make([]*eval.Column, len(columns))
 	for i, c := range columns {
-		if stored[i] = p.storedColumnOf(c); stored[i] == nil {
+		if stored[i] = s.planner.storedColumnOf(c); stored[i] == nil || stored[i].Row != stored[0].Row {
 			return false
 		}
 	}
-	t := p.byNumber[stored[0].Row]
-	at := t.FulltextIndex(stored)
-	return at >= 0 && len(t.Table.Indexes[at].Parser) > 0
+	return slices.ContainsFunc(s.planner.byNumber[stored[0].Row].Table.Indexes, func(x disk.Index) bool {
+		return len(x.Parser) > 0 && len(x.Parts) <= len(stored) && hasColumns(&x, stored)
+	})
 }
 
 // StoredIndex returns the FULLTEXT index on exactly these columns of an InnoDB table, which needs one in every mode.
@@ -216,9 +213,11 @@ func asLowerBound(e eval.Expression) (x, least eval.Expression, strictly bool) {
 }
 
 func isFulltextIndexOn(x *disk.Index, columns []*eval.Column) bool {
-	if x.Flags&disk.IndexFulltext == 0 || len(x.Parts) != len(columns) {
-		return false
-	}
+	return x.Flags&disk.IndexFulltext != 0 && len(x.Parts) == len(columns) && hasColumns(x, columns)
+}
+
+// hasColumns reports whether each column is a part of the index.
+func hasColumns(x *disk.Index, columns []*eval.Column) bool {
 	for _, c := range columns {
 		if !slices.ContainsFunc(x.Parts, func(p disk.KeyPart) bool { return p.Column == c.Column }) {
 			return false

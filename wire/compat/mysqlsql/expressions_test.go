@@ -155,6 +155,8 @@ func (*scope) WordIndex([]*eval.Column) func() *fulltext.Index { return nil }
 
 func (*scope) StoredIndex([]*eval.Column) (*expressions.StoredIndex, error) { return nil, nil }
 
+func (*scope) NeedsParser([]*eval.Column) bool { return false }
+
 var _ expressions.FulltextScope = (*scope)(nil)
 
 // The function `computed` returns panda's reply.
