@@ -123,6 +123,14 @@ func (im *importer) follow(ctx context.Context, s *state) error {
 	return im.switchOver(context.WithoutCancel(ctx), s)
 }
 
+// masterAddress returns the address at which the target's slave reaches the source. A slave cannot use a socket.
+func (im *importer) masterAddress() string {
+	if im.config.Source.Network == "tcp" {
+		return im.config.Source.Address
+	}
+	return net.JoinHostPort("127.0.0.1", im.source.variables["port"])
+}
+
 // startSlave starts replication at the position of the copy, or where an earlier run left it.
 func (im *importer) startSlave(ctx context.Context, s *state) error {
 	if err := im.confirmLock(); err != nil {
@@ -147,10 +155,7 @@ func (im *importer) startSlave(ctx context.Context, s *state) error {
 		change += ", GET_MASTER_PUBLIC_KEY = 1"
 	}
 	if s.phase == phaseCopied {
-		host, port := "127.0.0.1", im.source.variables["port"]
-		if source.Network == "tcp" {
-			host, port, _ = net.SplitHostPort(source.Address) // ParseEndpoint has joined them
-		}
+		host, port, _ := net.SplitHostPort(im.masterAddress()) // cannot fail: JoinHostPort has made the address
 		position, err := im.positionOptions(s)
 		if err != nil {
 			return err

@@ -82,7 +82,7 @@ func (v *verifier) targetFollows() (bool, error) {
 	if err != nil || slave["slave_sql_running"] != "Yes" {
 		return false, err
 	}
-	return slave["master_server_id"] == v.source.variables["server_id"] || slave.master() == v.config.Source.Address, nil
+	return slave["master_server_id"] == v.source.variables["server_id"] || slave.master() == v.masterAddress(), nil
 }
 
 // align takes a snapshot of the source, and stops the target's applier at the snapshot's position.
