@@ -221,7 +221,9 @@ func (c *conn) awaitPosition(ctx context.Context, at Position) (applied Position
 			return applied, err
 		}
 		needsSource := status.received().compare(at) < 0
-		if status["slave_sql_running"] == "No" || needsSource && status["slave_io_running"] != "Yes" && status["last_io_errno"] != "0" {
+		receiver := status["slave_io_running"]
+		disconnected := receiver == "No" || receiver != "Yes" && status["last_io_errno"] != "0"
+		if status["slave_sql_running"] == "No" || needsSource && disconnected {
 			return applied, fmt.Errorf("replication is at %s and cannot reach %s: %s", applied, at, cmp.Or(status["last_io_error"], "the slave is stopped"))
 		}
 		select {

@@ -76,13 +76,16 @@ func (v *verifier) run(ctx context.Context) (err error) {
 	return inParallel(len(shares), abort, func(i int) error { return v.compareShare(ctx, shares[i], pace) })
 }
 
-// targetFollows reports whether the target applies the source's changes. A slave learns its master's ID only when it connects.
+// targetFollows reports whether the target applies the source's changes. A slave learns its master's ID only when it
+// connects, so until then the address counts too.
 func (v *verifier) targetFollows() (bool, error) {
 	slave, err := v.target.slaveStatus()
 	if err != nil || slave["slave_sql_running"] != "Yes" {
 		return false, err
 	}
-	return slave["master_server_id"] == v.source.variables["server_id"] || slave.master() == v.masterAddress(), nil
+	id := slave["master_server_id"]
+	knowsMaster := slave["slave_io_running"] == "Yes" && id != "0"
+	return id == v.source.variables["server_id"] || !knowsMaster && slave.master() == v.masterAddress(), nil
 }
 
 // align takes a snapshot of the source, and stops the target's applier at the snapshot's position.
