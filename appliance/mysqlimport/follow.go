@@ -16,9 +16,13 @@ import (
 
 const (
 	pollEvery = 100 * time.Millisecond
+	// idlePollsMax is how often in a row the SQL thread must be idle before it counts as having read all that it can.
+	idlePollsMax = 20
 	// masterPasswordMax is the longest password that CHANGE MASTER takes.
 	masterPasswordMax = 32
 )
+
+var errPartialTransaction = errors.New("the target has received only a part of a transaction")
 
 // A slaveStatus is a row of SHOW SLAVE STATUS.
 type slaveStatus record
@@ -209,6 +213,7 @@ func (im *importer) watch(ctx context.Context) error {
 // awaitPosition waits until the slave has applied everything before a position. After a failover with GTIDs, the applier
 // may still be in the former master's log, whose positions can be beyond all that was received from the present one.
 func (c *conn) awaitPosition(ctx context.Context, at Position) (applied Position, err error) {
+	idlePolls := 0
 	for {
 		status, err := c.slaveStatus()
 		if err != nil {
@@ -226,12 +231,23 @@ func (c *conn) awaitPosition(ctx context.Context, at Position) (applied Position
 		if status["slave_sql_running"] == "No" || needsSource && disconnected {
 			return applied, fmt.Errorf("replication is at %s and cannot reach %s: %s", applied, at, cmp.Or(status["last_io_error"], "the slave is stopped"))
 		}
+		if idlePolls++; !disconnected || !c.applierIsIdle() {
+			idlePolls = 0
+		} else if idlePolls == idlePollsMax {
+			return applied, fmt.Errorf("replication is at %s: %w", applied, errPartialTransaction)
+		}
 		select {
 		case <-ctx.Done():
 			return applied, ctx.Err()
 		case <-time.After(pollEvery):
 		}
 	}
+}
+
+// applierIsIdle reports whether the slave's SQL thread waits for more of the relay log.
+func (c *conn) applierIsIdle() bool {
+	found, _ := c.value("1 FROM information_schema.PROCESSLIST WHERE STATE LIKE '%has read all relay log%'") // the next poll reports a lost connection
+	return found != ""
 }
 
 // catchUp waits until the target has applied what the source has logged so far.

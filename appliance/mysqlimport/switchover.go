@@ -122,7 +122,10 @@ func (im *importer) switchWithoutSource(ctx context.Context, s *state, cause err
 		return fmt.Errorf("%s: %w", noSwitchOver, cause)
 	}
 	at, err := im.target.awaitPosition(ctx, status.received())
-	if err != nil {
+	if errors.Is(err, errPartialTransaction) {
+		return fmt.Errorf("%s: %w; start the source and run the import again. If the source is lost, run %s on the target, which gives up that transaction",
+			noSwitchOver, err, im.target.inOwnTerms("STOP SLAVE; "+im.target.forgetMaster()))
+	} else if err != nil {
 		return err
 	}
 	im.result.Unconfirmed = true
