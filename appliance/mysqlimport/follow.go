@@ -231,7 +231,7 @@ func (c *conn) awaitPosition(ctx context.Context, at Position) (applied Position
 		if status["slave_sql_running"] == "No" || needsSource && disconnected {
 			return applied, fmt.Errorf("replication is at %s and cannot reach %s: %s", applied, at, cmp.Or(status["last_io_error"], "the slave is stopped"))
 		}
-		if idlePolls++; !disconnected || !c.applierIsIdle() {
+		if idlePolls++; !disconnected || !c.applierIsIdle(status) {
 			idlePolls = 0
 		} else if idlePolls == idlePollsMax {
 			return applied, fmt.Errorf("replication is at %s: %w", applied, errPartialTransaction)
@@ -245,8 +245,12 @@ func (c *conn) awaitPosition(ctx context.Context, at Position) (applied Position
 }
 
 // applierIsIdle reports whether the slave's SQL thread waits for more of the relay log.
-func (c *conn) applierIsIdle() bool {
-	found, _ := c.value("1 FROM information_schema.PROCESSLIST WHERE STATE LIKE '%has read all relay log%'") // the next poll reports a lost connection
+func (c *conn) applierIsIdle(status slaveStatus) bool {
+	const idle = "has read all relay log"
+	if state, ok := status["slave_sql_running_state"]; ok { // 5.5 lacks this column; the process list needs the privilege PROCESS
+		return strings.Contains(state, idle)
+	}
+	found, _ := c.value("1 FROM information_schema.PROCESSLIST WHERE STATE LIKE '%" + idle + "%'") // the next poll reports a lost connection
 	return found != ""
 }
 

@@ -1,6 +1,7 @@
 package mysqlimport
 
 import (
+	"errors"
 	"io"
 	"net"
 	"strings"
@@ -51,7 +52,24 @@ func (p *failingProxy) forward(client net.Conn, socket string, limit int64) {
 }
 
 func TestSourceIsLostWithinATransaction(t *testing.T) {
-	p := pairWith(t, mysqld.Start(t, mysqld.NewDir(t), append(masterOptions(t), "--binlog-format=ROW")...))
+	startPair := func(t *testing.T) *pair {
+		return pairWith(t, mysqld.Start(t, mysqld.NewDir(t), append(masterOptions(t), "--binlog-format=ROW")...))
+	}
+	t.Run("5.5", func(t *testing.T) { loseSource(startPair(t), "SLAVE") })
+	t.Run("8.4 without PROCESS", func(t *testing.T) {
+		testenv.LongOnly(t)
+		p := startPair(t)
+		p.retarget()
+		p.target.Must("CREATE USER mover; GRANT ALL ON *.* TO mover WITH GRANT OPTION; REVOKE PROCESS ON *.* FROM mover")
+		p.source.Must("DROP USER ''@localhost") // its copy would take precedence over mover
+		p.config.Target.User = "mover"
+		loseSource(p, "REPLICA")
+	})
+}
+
+// loseSource cuts the source off while it sends a transaction. The argument `slave` is the target's keyword for a slave.
+func loseSource(p *pair, slave string) {
+	t := p.t
 	p.source.Must("CREATE DATABASE shop; CREATE TABLE shop.t (n INT PRIMARY KEY, s TEXT) ENGINE=InnoDB")
 	proxy := startFailingProxy(t, p.source.Socket(), 4<<20)
 	p.config.Source, p.config.Once = Endpoint{Network: "tcp", Address: proxy.Addr().String(), User: "root"}, false
@@ -62,14 +80,15 @@ func TestSourceIsLostWithinATransaction(t *testing.T) {
 	}
 	p.source.Must("COMMIT")
 	testenv.Await(t, "the loss of the source", func() bool {
-		return proxy.down.Load() && string(p.target.Query("SHOW SLAVE STATUS")[0][10]) != "Yes" // Slave_IO_Running
+		return proxy.down.Load() && string(p.target.Query("SHOW " + slave + " STATUS")[0][10]) != "Yes" // Slave_IO_Running
 	})
 
-	watchdog := time.AfterFunc(time.Minute, func() { p.target.Each("STOP SLAVE", nil) })
+	watchdog := time.AfterFunc(time.Minute, func() { p.target.Each("STOP "+slave, nil) })
 	defer watchdog.Stop()
-	if result, err := switchOver(); err == nil || result.Switched || !strings.Contains(err.Error(), "only a part of a transaction") {
+	giveUp := "STOP " + slave + "; RESET " + slave + " ALL; DROP DATABASE panda_import"
+	if result, err := switchOver(); !errors.Is(err, errPartialTransaction) || result.Switched || !strings.Contains(err.Error(), giveUp) {
 		t.Fatalf("got %+v, %v", result, err)
 	}
-	p.target.Must("STOP SLAVE; RESET SLAVE ALL")
+	p.target.Must("%s", giveUp)
 	p.wantOnTarget("SELECT * FROM shop.t", "[[0 whole]]")
 }

@@ -123,8 +123,9 @@ func (im *importer) switchWithoutSource(ctx context.Context, s *state, cause err
 	}
 	at, err := im.target.awaitPosition(ctx, status.received())
 	if errors.Is(err, errPartialTransaction) {
-		return fmt.Errorf("%s: %w; start the source and run the import again. If the source is lost, run %s on the target, which gives up that transaction",
-			noSwitchOver, err, im.target.inOwnTerms("STOP SLAVE; "+im.target.forgetMaster()))
+		return fmt.Errorf("%s: %v; %w. Start the source and run the import again. If the source is lost, give up the rest of that transaction "+
+			"with \"%s; DROP DATABASE %s\" on the target, and enable its events with ALTER EVENT",
+			noSwitchOver, cause, err, im.target.inOwnTerms("STOP SLAVE; "+im.target.forgetMaster()), stateDatabase)
 	} else if err != nil {
 		return err
 	}
