@@ -1,10 +1,13 @@
 package mysqlimport
 
 import (
+	"bytes"
 	"errors"
 	"io"
+	"math"
 	"net"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -16,7 +19,8 @@ import (
 // A failingProxy forwards connections to a server, and goes down once one connection has received `limit` bytes.
 type failingProxy struct {
 	net.Listener
-	down atomic.Bool
+	down    atomic.Bool
+	clients sync.Map // its keys are of type net.Conn
 }
 
 func startFailingProxy(t *testing.T, socket string, limit int64) *failingProxy {
@@ -36,6 +40,9 @@ func startFailingProxy(t *testing.T, socket string, limit int64) *failingProxy {
 
 func (p *failingProxy) forward(client net.Conn, socket string, limit int64) {
 	defer client.Close()
+	if p.clients.Store(client, nil); p.down.Load() {
+		return
+	}
 	server, err := net.Dial("unix", socket)
 	if err != nil {
 		return
@@ -46,24 +53,119 @@ func (p *failingProxy) forward(client net.Conn, socket string, limit int64) {
 		server.Close()
 	}()
 	if _, err := io.CopyN(client, server, limit); err == nil {
-		p.Close()
-		p.down.Store(true)
+		p.fail()
 	}
 }
 
+// fail closes all connections, and new ones too as long as `down` is set.
+func (p *failingProxy) fail() {
+	p.down.Store(true)
+	p.clients.Range(func(client, _ any) bool {
+		client.(net.Conn).Close()
+		return true
+	})
+}
+
+func startRowPair(t *testing.T) *pair {
+	return pairWith(t, mysqld.Start(t, mysqld.NewDir(t), append(masterOptions(t), "--binlog-format=ROW")...))
+}
+
 func TestSourceIsLostWithinATransaction(t *testing.T) {
-	startPair := func(t *testing.T) *pair {
-		return pairWith(t, mysqld.Start(t, mysqld.NewDir(t), append(masterOptions(t), "--binlog-format=ROW")...))
-	}
-	t.Run("5.5", func(t *testing.T) { loseSource(startPair(t), "SLAVE") })
+	t.Run("5.5", func(t *testing.T) { loseSource(startRowPair(t), "SLAVE") })
 	t.Run("8.4 without PROCESS", func(t *testing.T) {
 		testenv.LongOnly(t)
-		p := startPair(t)
+		p := startRowPair(t)
 		p.retarget()
 		p.target.Must("CREATE USER mover; GRANT ALL ON *.* TO mover WITH GRANT OPTION; REVOKE PROCESS ON *.* FROM mover")
 		p.source.Must("DROP USER ''@localhost") // its copy would take precedence over mover
 		p.config.Target.User = "mover"
 		loseSource(p, "REPLICA")
+	})
+}
+
+// The target has a backlog when the switch-over finds the source down. It must wait for the backlog, however long that
+// takes, and must keep what the source sends if it returns meanwhile.
+func TestSourceIsDownWhileTheTargetIsBehind(t *testing.T) {
+	for _, outcome := range []string{"stays down", "returns", "returns briefly"} {
+		t.Run(outcome, func(t *testing.T) {
+			t.Parallel()
+			p := startRowPair(t)
+			p.source.Must("CREATE DATABASE shop; CREATE TABLE shop.t (n INT PRIMARY KEY) ENGINE=InnoDB; CREATE TABLE shop.u LIKE shop.t")
+			proxy := startFailingProxy(t, p.source.Socket(), math.MaxInt64)
+			p.config.Source, p.config.Once = Endpoint{Network: "tcp", Address: proxy.Addr().String(), User: "root"}, false
+			switchOver := p.start(p.config, Following)
+			lockT, lockU := p.lockOnTarget("shop.t"), p.lockOnTarget("shop.u")
+			p.sendToTarget("INSERT INTO shop.t VALUES (1)")
+			p.cutOff(proxy)
+
+			var result Result
+			ended := make(chan error, 1)
+			go func() {
+				var err error
+				result, err = switchOver()
+				ended <- err
+			}()
+			time.Sleep(2 * idlePollsMax * pollEvery) // a blocked SQL thread must not count as idle
+			want := "[]"
+			if outcome != "stays down" {
+				proxy.down.Store(false)
+				p.sendToTarget("FLUSH LOGS; INSERT INTO shop.u VALUES (2)")
+				want = "[[2]]"
+			}
+			if outcome == "returns briefly" {
+				p.cutOff(proxy)
+			}
+			lockT.Close()
+			time.Sleep(quietFor) // the switch-over sees the target between the two transactions
+			lockU.Close()
+
+			err := <-ended
+			if outcome == "returns" {
+				if err == nil || result.Switched || !strings.Contains(err.Error(), noSwitchOver) {
+					t.Fatalf("got %+v, %v", result, err)
+				}
+				testenv.Await(t, "the second transaction", func() bool { return len(p.target.Query("SELECT * FROM shop.u")) > 0 })
+			} else if err != nil || !result.Switched || !result.Unconfirmed {
+				t.Fatalf("got %+v, %v", result, err)
+			}
+			p.wantOnTarget("SELECT * FROM shop.t", "[[1]]")
+			p.wantOnTarget("SELECT * FROM shop.u", want)
+		})
+	}
+}
+
+// lockOnTarget blocks the target's writes to a table until the returned connection is closed.
+func (p *pair) lockOnTarget(table string) io.Closer {
+	c, err := dial(p.t.Context(), "target", &p.config.Target)
+	if err != nil {
+		p.t.Fatal(err)
+	}
+	p.t.Cleanup(c.close)
+	if err := c.exec("LOCK TABLES " + table + " READ"); err != nil {
+		p.t.Fatal(err)
+	}
+	return c.socket
+}
+
+// sendToTarget runs statements on the source, and waits until the target's relay log has them.
+func (p *pair) sendToTarget(statements string) {
+	p.source.Must("%s", statements)
+	at := p.source.Query("SHOW MASTER STATUS")[0]
+	testenv.Await(p.t, "the target's I/O thread", func() bool {
+		received := p.target.Query("SHOW SLAVE STATUS")[0][5:] // Master_Log_File, Read_Master_Log_Pos
+		return bytes.Equal(received[0], at[0]) && bytes.Equal(received[1], at[1])
+	})
+}
+
+// cutOff makes the source unreachable, and waits until the target has noticed it.
+func (p *pair) cutOff(proxy *failingProxy) {
+	proxy.fail()
+	p.awaitLoss(proxy, "SLAVE")
+}
+
+func (p *pair) awaitLoss(proxy *failingProxy, slave string) {
+	testenv.Await(p.t, "the loss of the source", func() bool {
+		return proxy.down.Load() && string(p.target.Query("SHOW " + slave + " STATUS")[0][10]) != "Yes" // Slave_IO_Running
 	})
 }
 
@@ -79,9 +181,7 @@ func loseSource(p *pair, slave string) {
 		p.source.Must("INSERT INTO shop.t VALUES (%d, REPEAT('x', 60000))", n+1)
 	}
 	p.source.Must("COMMIT")
-	testenv.Await(t, "the loss of the source", func() bool {
-		return proxy.down.Load() && string(p.target.Query("SHOW " + slave + " STATUS")[0][10]) != "Yes" // Slave_IO_Running
-	})
+	p.awaitLoss(proxy, slave)
 
 	watchdog := time.AfterFunc(time.Minute, func() { p.target.Each("STOP "+slave, nil) })
 	defer watchdog.Stop()

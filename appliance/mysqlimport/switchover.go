@@ -114,27 +114,42 @@ func (s *server) checkIdleSince(at Position) error {
 
 // switchWithoutSource ends replication after the operator has shut the source down.
 func (im *importer) switchWithoutSource(ctx context.Context, s *state, cause error) error {
-	status, err := im.target.slaveStatus()
-	if err != nil {
+	at, err := im.drainRelayLog(ctx, cause)
+	partial := errors.Is(err, errPartialTransaction)
+	if err != nil && !partial {
 		return err
 	}
-	if status["slave_io_running"] == "Yes" { // the source is up, but this program cannot reach it
-		return fmt.Errorf("%s: %w", noSwitchOver, cause)
-	}
-	at, err := im.target.awaitPosition(ctx, status.received())
-	if errors.Is(err, errPartialTransaction) {
-		return fmt.Errorf("%s: %v; %w. Start the source and run the import again. If the source is lost, give up the rest of that transaction "+
-			"with \"%s; DROP DATABASE %s\" on the target, and enable its events with ALTER EVENT",
-			noSwitchOver, cause, err, im.target.inOwnTerms("STOP SLAVE; "+im.target.forgetMaster()), stateDatabase)
-	} else if err != nil {
-		return err
-	}
-	im.result.Unconfirmed = true
-	im.config.Note(fmt.Sprintf("%v. The target has applied all changes that it received; its events stay SLAVESIDE_DISABLED until ALTER EVENT enables them", cause))
 	if s.doubt != "" && !im.config.NoVerify {
 		im.config.Note("the tables could not be compared; start the source and use --verify before clients write to the target")
 	}
+	if partial {
+		return errors.Join(fmt.Errorf("%s: %v; %w. Start the source and run the import again. If the source is lost, discard that transaction, "+
+			"except for its changes to MyISAM tables, with \"%s; DROP DATABASE %s\" on the target. Then enable the scheduled events with ALTER EVENT",
+			noSwitchOver, cause, err, im.target.inOwnTerms("STOP SLAVE; "+im.target.forgetMaster()), stateDatabase), im.checkNonePending())
+	}
+	im.result.Unconfirmed = true
+	im.config.Note(fmt.Sprintf("%v. The target has applied all changes that it received; its events stay SLAVESIDE_DISABLED until ALTER EVENT enables them", cause))
 	return im.endReplication(at, nil)
+}
+
+// drainRelayLog waits until the target has applied all that it has received from a source that is down. The source may
+// return and send more during the wait, so only a single status that shows both conditions ends it.
+func (im *importer) drainRelayLog(ctx context.Context, cause error) (at Position, err error) {
+	for {
+		status, err := im.target.slaveStatus()
+		if err != nil {
+			return at, err
+		}
+		if status["slave_io_running"] == "Yes" { // the source is up, but this program could not reach it
+			return at, fmt.Errorf("%s: %w", noSwitchOver, cause)
+		}
+		if at = status.received(); status.applied().compare(at) == 0 {
+			return at, nil
+		}
+		if _, err := im.target.awaitPosition(ctx, at); err != nil {
+			return at, err
+		}
+	}
 }
 
 // endReplication stops the slave permanently. If the argument `source` is not nil, each event gets the status that it
