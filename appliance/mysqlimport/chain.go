@@ -97,12 +97,12 @@ func (im *importer) brokenChain(source *server) (string, error) {
 
 // checkMasters warns of the source's masters whose writes the switch-over could miss. It refuses Config.Pause if the
 // application evidently writes to one of them.
-func (im *importer) checkMasters(source *server) error {
+func (im *importer) checkMasters(source *server, warn func(string)) error {
 	if im.config.Once {
 		return nil
 	}
 	if im.config.Pause > 0 && source.isGroupMember() {
-		im.config.Note("WARNING: the source is a node of a cluster, and --pause blocks only its own writers; make sure that no client writes to the other nodes")
+		warn("WARNING: the source is a node of a cluster, and --pause blocks only its own writers; make sure that no client writes to the other nodes")
 	}
 	channels, _, err := source.channels()
 	for _, c := range channels {
@@ -110,10 +110,10 @@ func (im *importer) checkMasters(source *server) error {
 		case c.isRetired() && im.source.variables["read_only"] == "ON": // as of the start, since the operator may stop the writers that way
 			return fmt.Errorf("the source is a stopped, read-only slave of %s, and may lack its changes; start its replication. %s", c.master(), resetAdvice)
 		case c.isRetired():
-			im.config.Note("WARNING: the source is a stopped slave of " + c.master() + ". The import assumes that it has been promoted; later writes to that master do not reach the target")
+			warn("WARNING: the source is a stopped slave of " + c.master() + ". The import assumes that it has been promoted; later writes to that master do not reach the target")
 		case im.config.Pause == 0:
 		case source.mayBeMasterOf(c["master_server_id"]):
-			im.config.Note("WARNING: the source is a slave of " + c.master() + ", and --pause blocks only the source's writers; make sure that no client writes to that master")
+			warn("WARNING: the source is a slave of " + c.master() + ", and --pause blocks only the source's writers; make sure that no client writes to that master")
 		default:
 			return fmt.Errorf("the source is a slave of %s, so --pause cannot stop the writes; import from its master, or leave --pause out and stop the writers yourself. %s",
 				c.master(), resetAdvice)

@@ -88,6 +88,21 @@ func TestSourceThatIsASlave(t *testing.T) {
 	}
 }
 
+func TestSourceStopsReplicatingDuringTheSwitchOver(t *testing.T) {
+	testenv.LongOnly(t)
+	p := rowPair(t, "--log-slave-updates", "--read-only")
+	master := mysqld.Start(t, mysqld.NewDir(t), append(masterOptions(t), "--server-id=5", "--binlog-format=ROW")...)
+	p.source.Must("CREATE DATABASE shop; CREATE TABLE shop.t (n INT)")
+	p.source.Must("CHANGE MASTER TO MASTER_HOST = '127.0.0.1', MASTER_PORT = %s, MASTER_USER = 'root'; START SLAVE", master.Query("SELECT @@port")[0][0])
+	switchOver := p.start(p.config, Following)
+	lock := p.lockOnTarget("shop.t")
+	p.sendToTarget("INSERT shop.t VALUES (1)")
+	switchOver = p.beginSwitch(switchOver)
+	p.source.Must("STOP SLAVE")
+	lock.Close()
+	p.wantNoSwitch(switchOver, "stopped, read-only slave")
+}
+
 func TestSourceThatBecomesASlave(t *testing.T) {
 	testenv.LongOnly(t)
 	p := rowPair(t)

@@ -22,7 +22,10 @@ const (
 	masterPasswordMax = 32
 )
 
-var errPartialTransaction = errors.New("the target has received only a part of a transaction")
+var (
+	errPartialTransaction = errors.New("the target has received only a part of a transaction")
+	errSourceReplaced     = errors.New("another server has taken the source's address")
+)
 
 // A slaveStatus is a row of SHOW SLAVE STATUS.
 type slaveStatus record
@@ -213,11 +216,16 @@ func (im *importer) watch(ctx context.Context) error {
 // awaitPosition waits until the slave has applied everything before a position. After a failover with GTIDs, the applier
 // may still be in the former master's log, whose positions can be beyond all that was received from the present one.
 func (c *conn) awaitPosition(ctx context.Context, at Position) (applied Position, err error) {
-	idlePolls := 0
+	idlePolls, master := 0, ""
 	for {
 		status, err := c.slaveStatus()
 		if err != nil {
 			return applied, err
+		}
+		if id := status["master_uuid"]; status["auto_position"] == "1" && id != "" {
+			if master = cmp.Or(master, id); id != master { // the position means nothing in the new master's log
+				return applied, fmt.Errorf("%w; run the command again to continue", errSourceReplaced)
+			}
 		}
 		if applied = status.applied(); applied.compare(at) >= 0 && applied.compare(status.received()) <= 0 {
 			return applied, nil
@@ -264,7 +272,7 @@ func (im *importer) catchUp(ctx context.Context, source *server) (at Position, e
 		return at, err
 	}
 	if id := status["master_uuid"]; status["auto_position"] == "1" && id != "" && id != source.variables["server_uuid"] {
-		return at, errors.New("another server has taken the source's address, and the target has not connected to it yet; run the import again to continue")
+		return at, fmt.Errorf("%w, and the target has not connected to it yet; run the import again to continue", errSourceReplaced)
 	}
 	if status.received().compare(at) > 0 {
 		return at, fmt.Errorf("the source's binary log ends at %s, before the target's position %s, so it was reset or turned off, or belongs to another server; "+

@@ -6,6 +6,7 @@ import (
 	"io"
 	"math"
 	"net"
+	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -13,7 +14,6 @@ import (
 	"time"
 
 	"github.com/pandabeardb/panda/internal/testenv"
-	"github.com/pandabeardb/panda/wire/compat/mysqld"
 )
 
 // A failingProxy forwards connections to a server, and goes down once one connection has received `limit` bytes.
@@ -66,15 +66,11 @@ func (p *failingProxy) fail() {
 	})
 }
 
-func startRowPair(t *testing.T) *pair {
-	return pairWith(t, mysqld.Start(t, mysqld.NewDir(t), append(masterOptions(t), "--binlog-format=ROW")...))
-}
-
 func TestSourceIsLostWithinATransaction(t *testing.T) {
-	t.Run("5.5", func(t *testing.T) { loseSource(startRowPair(t), "SLAVE") })
+	t.Run("5.5", func(t *testing.T) { loseSource(rowPair(t), "SLAVE") })
 	t.Run("8.4 without PROCESS", func(t *testing.T) {
 		testenv.LongOnly(t)
-		p := startRowPair(t)
+		p := rowPair(t)
 		p.retarget()
 		p.target.Must("CREATE USER mover; GRANT ALL ON *.* TO mover WITH GRANT OPTION; REVOKE PROCESS ON *.* FROM mover")
 		p.source.Must("DROP USER ''@localhost") // its copy would take precedence over mover
@@ -89,23 +85,16 @@ func TestSourceIsDownWhileTheTargetIsBehind(t *testing.T) {
 	for _, outcome := range []string{"stays down", "returns", "returns briefly"} {
 		t.Run(outcome, func(t *testing.T) {
 			t.Parallel()
-			p := startRowPair(t)
+			p := rowPair(t)
 			p.source.Must("CREATE DATABASE shop; CREATE TABLE shop.t (n INT PRIMARY KEY) ENGINE=InnoDB; CREATE TABLE shop.u LIKE shop.t")
 			proxy := startFailingProxy(t, p.source.Socket(), math.MaxInt64)
-			p.config.Source, p.config.Once = Endpoint{Network: "tcp", Address: proxy.Addr().String(), User: "root"}, false
+			p.config.Source.Network, p.config.Source.Address = "tcp", proxy.Addr().String()
 			switchOver := p.start(p.config, Following)
 			lockT, lockU := p.lockOnTarget("shop.t"), p.lockOnTarget("shop.u")
 			p.sendToTarget("INSERT INTO shop.t VALUES (1)")
 			p.cutOff(proxy)
 
-			var result Result
-			ended := make(chan error, 1)
-			go func() {
-				var err error
-				result, err = switchOver()
-				ended <- err
-			}()
-			time.Sleep(2 * idlePollsMax * pollEvery) // a blocked SQL thread must not count as idle
+			switchOver = p.beginSwitch(switchOver)
 			want := "[]"
 			if outcome != "stays down" {
 				proxy.down.Store(false)
@@ -119,9 +108,9 @@ func TestSourceIsDownWhileTheTargetIsBehind(t *testing.T) {
 			time.Sleep(quietFor) // the switch-over sees the target between the two transactions
 			lockU.Close()
 
-			err := <-ended
+			result, err := switchOver()
 			if outcome == "returns" {
-				if err == nil || result.Switched || !strings.Contains(err.Error(), noSwitchOver) {
+				if !errors.Is(err, errSourceReturned) || result.Switched {
 					t.Fatalf("got %+v, %v", result, err)
 				}
 				testenv.Await(t, "the second transaction", func() bool { return len(p.target.Query("SELECT * FROM shop.u")) > 0 })
@@ -131,6 +120,59 @@ func TestSourceIsDownWhileTheTargetIsBehind(t *testing.T) {
 			p.wantOnTarget("SELECT * FROM shop.t", "[[1]]")
 			p.wantOnTarget("SELECT * FROM shop.u", want)
 		})
+	}
+}
+
+func TestSourceReturnsAtTheLastMoment(t *testing.T) {
+	p := rowPair(t, "--binlog-format=STATEMENT")
+	p.source.Must("CREATE DATABASE shop; CREATE TABLE shop.t (n INT)")
+	proxy := startFailingProxy(t, p.source.Socket(), math.MaxInt64)
+	p.config.Source.Network, p.config.Source.Address = "tcp", proxy.Addr().String()
+	p.config.Note = func(text string) {
+		if strings.Contains(text, "could not be compared") { // the relay log is drained
+			proxy.down.Store(false)
+			p.sendToTarget("INSERT INTO shop.t VALUES (1)")
+		}
+	}
+	switchOver := p.start(p.config, Following)
+	p.sendToTarget("INSERT INTO shop.t VALUES (0)")
+	p.cutOff(proxy)
+	p.wantNoSwitch(switchOver, "the source has come back")
+	testenv.Await(t, "the last transaction", func() bool { return len(p.target.Query("SELECT * FROM shop.t")) == 2 })
+}
+
+func TestResetSlaveIsNotDrained(t *testing.T) {
+	p := rowPair(t)
+	target, err := connect(t.Context(), "target", &p.config.Target)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer target.close()
+	im := &importer{target: target}
+	if _, err := im.drainRelayLog(t.Context(), io.EOF); err == nil || !strings.Contains(err.Error(), "was reset") {
+		t.Errorf("got %v", err)
+	}
+}
+
+// beginSwitch starts a switch-over that has to wait for the target. It returns when the import has polled the target
+// for longer than an idle SQL thread may take. The returned function waits for the result.
+func (p *pair) beginSwitch(switchOver func() (Result, error)) (finish func() (Result, error)) {
+	polls := func() int {
+		n, _ := strconv.Atoi(string(p.target.Query("SHOW GLOBAL STATUS LIKE 'Com_show_slave_status'")[0][1]))
+		return n
+	}
+	var result Result
+	var err error
+	var ended atomic.Bool
+	enough := polls() + 2*idlePollsMax
+	go func() {
+		result, err = switchOver()
+		ended.Store(true)
+	}()
+	testenv.Await(p.t, "the switch-over to wait", func() bool { return ended.Load() || polls() >= enough })
+	return func() (Result, error) {
+		testenv.Await(p.t, "the switch-over to end", ended.Load)
+		return result, err
 	}
 }
 
@@ -174,7 +216,7 @@ func loseSource(p *pair, slave string) {
 	t := p.t
 	p.source.Must("CREATE DATABASE shop; CREATE TABLE shop.t (n INT PRIMARY KEY, s TEXT) ENGINE=InnoDB")
 	proxy := startFailingProxy(t, p.source.Socket(), 4<<20)
-	p.config.Source, p.config.Once = Endpoint{Network: "tcp", Address: proxy.Addr().String(), User: "root"}, false
+	p.config.Source.Network, p.config.Source.Address = "tcp", proxy.Addr().String()
 	switchOver := p.start(p.config, Following)
 	p.source.Must("INSERT INTO shop.t VALUES (0, 'whole'); BEGIN")
 	for n := range 100 {

@@ -135,7 +135,7 @@ func (im *importer) prepare(ctx context.Context) (*state, error) {
 			return nil, err
 		}
 	}
-	if err := cmp.Or(im.checkMasters(im.source), im.checkSourceLog(ctx)); err != nil {
+	if err := cmp.Or(im.checkMasters(im.source, im.config.Note), im.checkSourceLog(ctx)); err != nil {
 		return nil, err
 	}
 	if err := im.lockTarget(ctx, firstLockWaitSeconds); err != nil {

@@ -25,12 +25,15 @@ func (im *importer) switchOver(ctx context.Context, s *state) error {
 	defer source.close()
 	source.forTarget8 = im.target.is8
 	im.result.DisabledEvents, err = im.disabledEvents(source)
-	if err := cmp.Or(err, im.checkMasters(source), im.checkSourceLog(ctx)); err != nil {
+	if err := cmp.Or(err, im.checkMasters(source, func(string) {})); err != nil { // endReplicationAt gives the warnings
 		return fmt.Errorf("%s: %w", noSwitchOver, err)
 	}
 	at, err := im.catchUp(ctx, source)
 	if err != nil {
 		return err
+	}
+	if err := im.checkSourceLog(ctx); err != nil {
+		return fmt.Errorf("%s: %w", noSwitchOver, err)
 	}
 	if im.config.Pause == 0 {
 		if err := im.settleIdle(ctx, s, source, at); err != nil {
@@ -71,6 +74,9 @@ func (im *importer) switchLocked(ctx context.Context, s *state, source *server, 
 
 // endReplicationAt ends replication if the target lacks none of the source's transactions.
 func (im *importer) endReplicationAt(at Position, source *server) error {
+	if err := im.checkMasters(source, im.config.Note); err != nil { // the source's own replication may have stopped during the wait
+		return fmt.Errorf("%s: %w", noSwitchOver, err)
+	}
 	if err := im.checkGTIDsApplied(source); err != nil {
 		return err
 	}
@@ -112,53 +118,17 @@ func (s *server) checkIdleSince(at Position) error {
 	return nil
 }
 
-// switchWithoutSource ends replication after the operator has shut the source down.
-func (im *importer) switchWithoutSource(ctx context.Context, s *state, cause error) error {
-	at, err := im.drainRelayLog(ctx, cause)
-	partial := errors.Is(err, errPartialTransaction)
-	if err != nil && !partial {
-		return err
-	}
-	if s.doubt != "" && !im.config.NoVerify {
-		im.config.Note("the tables could not be compared; start the source and use --verify before clients write to the target")
-	}
-	if partial {
-		return errors.Join(fmt.Errorf("%s: %v; %w. Start the source and run the import again. If the source is lost, discard that transaction, "+
-			"except for its changes to MyISAM tables, with \"%s; DROP DATABASE %s\" on the target. Then enable the scheduled events with ALTER EVENT",
-			noSwitchOver, cause, err, im.target.inOwnTerms("STOP SLAVE; "+im.target.forgetMaster()), stateDatabase), im.checkNonePending())
-	}
-	im.result.Unconfirmed = true
-	im.config.Note(fmt.Sprintf("%v. The target has applied all changes that it received; its events stay SLAVESIDE_DISABLED until ALTER EVENT enables them", cause))
-	return im.endReplication(at, nil)
-}
-
-// drainRelayLog waits until the target has applied all that it has received from a source that is down. The source may
-// return and send more during the wait, so only a single status that shows both conditions ends it.
-func (im *importer) drainRelayLog(ctx context.Context, cause error) (at Position, err error) {
-	for {
-		status, err := im.target.slaveStatus()
-		if err != nil {
-			return at, err
-		}
-		if status["slave_io_running"] == "Yes" { // the source is up, but this program could not reach it
-			return at, fmt.Errorf("%s: %w", noSwitchOver, cause)
-		}
-		if at = status.received(); status.applied().compare(at) == 0 {
-			return at, nil
-		}
-		if _, err := im.target.awaitPosition(ctx, at); err != nil {
-			return at, err
-		}
-	}
-}
-
 // endReplication stops the slave permanently. If the argument `source` is not nil, each event gets the status that it
 // has on the source.
 func (im *importer) endReplication(at Position, source *server) (err error) {
 	if err := cmp.Or(im.confirmLock(), im.checkNonePending()); err != nil {
 		return err
 	}
-	if source != nil {
+	if source == nil {
+		if err := im.stopUnlessBeyond(at); err != nil {
+			return err
+		}
+	} else {
 		resume, failed := im.pauseScheduler()
 		if failed != nil {
 			return failed

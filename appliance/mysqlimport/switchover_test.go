@@ -113,6 +113,19 @@ func TestFailoverWhileTheTargetLags(t *testing.T) {
 	}
 	defer replica.close()
 	testenv.Await(t, "an idle replica to count as current", func() bool { return replica.checkCurrent() == nil })
+	target, err := connect(t.Context(), "target", &p.config.Target)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer target.close()
+	former := p.source.Query("SHOW BINARY LOG STATUS")[0]
+	waited := make(chan error, 1)
+	go func() {
+		ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
+		defer cancel()
+		_, err := target.awaitPosition(ctx, parsePosition(string(former[0]), string(former[1])))
+		waited <- err
+	}()
 	promoted.Must("STOP REPLICA; RESET REPLICA ALL")
 	promoted.Stop()
 	p.source.Stop()
@@ -124,11 +137,9 @@ func TestFailoverWhileTheTargetLags(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer source.close()
-	target, err := connect(t.Context(), "target", &p.config.Target)
-	if err != nil {
-		t.Fatal(err)
+	if err := <-waited; !errors.Is(err, errSourceReplaced) {
+		t.Errorf("the wait for a position of the former master: %v", err)
 	}
-	defer target.close()
 	at, _ := source.masterPosition()
 	testenv.Await(t, "the new master's changes", func() bool { status, _ := target.slaveStatus(); return status.received() == at })
 	im := &importer{target: target}

@@ -53,11 +53,17 @@ func (im *importer) takeCompleteSnapshot(shares []*share, whileLocked func() err
 
 // checkNonePending fails if the target waits for the outcome of an XA transaction.
 func (im *importer) checkNonePending() error {
-	xid, err := im.target.value("xid FROM mysql." + applier.PreparedTable + " LIMIT 1")
+	xid, err := im.pendingXID()
 	if xid != "" {
 		return fmt.Errorf("%s: the XA transaction %s is prepared; commit it or roll it back on the source", noSwitchOver, xid)
 	}
-	return unlessMissing(err)
+	return err
+}
+
+// pendingXID returns the ID of an XA transaction whose outcome the target has not received, or "".
+func (im *importer) pendingXID() (string, error) {
+	xid, err := im.target.value("xid FROM mysql." + applier.PreparedTable + " LIMIT 1")
+	return xid, unlessMissing(err)
 }
 
 // forgetPending removes the XA transactions that the target has received for an earlier copy.
