@@ -82,7 +82,7 @@ func TestSourceIsLostWithinATransaction(t *testing.T) {
 // The target has a backlog when the switch-over finds the source down. It must wait for the backlog, however long that
 // takes, and must keep what the source sends if it returns meanwhile.
 func TestSourceIsDownWhileTheTargetIsBehind(t *testing.T) {
-	for _, outcome := range []string{"stays down", "returns", "returns briefly"} {
+	for _, outcome := range []string{"stays down", "returns", "returns briefly", "returns unnoticed"} {
 		t.Run(outcome, func(t *testing.T) {
 			t.Parallel()
 			p := rowPair(t)
@@ -96,23 +96,29 @@ func TestSourceIsDownWhileTheTargetIsBehind(t *testing.T) {
 
 			switchOver = p.beginSwitch(switchOver)
 			want := "[]"
-			if outcome != "stays down" {
+			switch outcome {
+			case "returns", "returns briefly":
 				proxy.down.Store(false)
 				p.sendToTarget("FLUSH LOGS; INSERT INTO shop.u VALUES (2)")
+				if want = "[[2]]"; outcome == "returns briefly" {
+					p.cutOff(proxy)
+				}
+			case "returns unnoticed":
+				p.target.Must("STOP SLAVE IO_THREAD")
+				proxy.down.Store(false)
+				p.source.Must("INSERT INTO shop.u VALUES (2)")
 				want = "[[2]]"
-			}
-			if outcome == "returns briefly" {
-				p.cutOff(proxy)
 			}
 			lockT.Close()
 			time.Sleep(quietFor) // the switch-over sees the target between the two transactions
 			lockU.Close()
 
 			result, err := switchOver()
-			if outcome == "returns" {
+			if outcome == "returns" || outcome == "returns unnoticed" {
 				if !errors.Is(err, errSourceReturned) || result.Switched {
 					t.Fatalf("got %+v, %v", result, err)
 				}
+				p.target.Must("START SLAVE IO_THREAD")
 				testenv.Await(t, "the second transaction", func() bool { return len(p.target.Query("SELECT * FROM shop.u")) > 0 })
 			} else if err != nil || !result.Switched || !result.Unconfirmed {
 				t.Fatalf("got %+v, %v", result, err)
@@ -150,6 +156,24 @@ func TestResetSlaveIsNotDrained(t *testing.T) {
 	defer target.close()
 	im := &importer{target: target}
 	if _, err := im.drainRelayLog(t.Context(), io.EOF); err == nil || !strings.Contains(err.Error(), "was reset") {
+		t.Errorf("got %v", err)
+	}
+}
+
+func TestSlaveWithGTIDsHasNeverConnected(t *testing.T) {
+	p := rowPair(t)
+	p.retarget("--gtid-mode=ON", "--enforce-gtid-consistency=ON", "--log-bin=bin")
+	proxy := startFailingProxy(t, p.source.Socket(), 0)
+	p.target.Must("CHANGE REPLICATION SOURCE TO SOURCE_HOST='127.0.0.1', SOURCE_PORT=%d, SOURCE_USER='root', SOURCE_AUTO_POSITION=1; START REPLICA",
+		proxy.Addr().(*net.TCPAddr).Port)
+	target, err := connect(t.Context(), "target", &p.config.Target)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer target.close()
+	im := &importer{target: target}
+	err = im.switchWithoutSource(t.Context(), new(state), io.EOF)
+	if !errors.Is(err, errNeverConnected) || im.result.Switched || !strings.Contains(err.Error(), "RESET REPLICA ALL") || strings.Contains(err.Error(), "discards") {
 		t.Errorf("got %v", err)
 	}
 }

@@ -25,14 +25,14 @@ func (im *importer) switchOver(ctx context.Context, s *state) error {
 	defer source.close()
 	source.forTarget8 = im.target.is8
 	im.result.DisabledEvents, err = im.disabledEvents(source)
-	if err := cmp.Or(err, im.checkMasters(source, func(string) {})); err != nil { // endReplicationAt gives the warnings
+	if err := cmp.Or(err, im.checkMasters(source, func(string) {}), im.checkSourceLog(ctx)); err != nil { // endReplicationAt gives the warnings
 		return fmt.Errorf("%s: %w", noSwitchOver, err)
 	}
 	at, err := im.catchUp(ctx, source)
 	if err != nil {
 		return err
 	}
-	if err := im.checkSourceLog(ctx); err != nil {
+	if err := im.checkSourceLog(ctx); err != nil { // a database may have been spread during the wait
 		return fmt.Errorf("%s: %w", noSwitchOver, err)
 	}
 	if im.config.Pause == 0 {
