@@ -92,6 +92,9 @@ func TestSourceIsDownWhileTheTargetIsBehind(t *testing.T) {
 			switchOver := p.start(p.config, Following)
 			lockT, lockU := p.lockOnTarget("shop.t"), p.lockOnTarget("shop.u")
 			p.sendToTarget("INSERT INTO shop.t VALUES (1)")
+			if outcome == "returns unnoticed" {
+				p.target.Must("STOP SLAVE IO_THREAD") // later, it would keep a connection error, which fails the wait
+			}
 			p.cutOff(proxy)
 
 			switchOver = p.beginSwitch(switchOver)
@@ -104,7 +107,6 @@ func TestSourceIsDownWhileTheTargetIsBehind(t *testing.T) {
 					p.cutOff(proxy)
 				}
 			case "returns unnoticed":
-				p.target.Must("STOP SLAVE IO_THREAD")
 				proxy.down.Store(false)
 				p.source.Must("INSERT INTO shop.u VALUES (2)")
 				want = "[[2]]"
