@@ -103,11 +103,12 @@ func (s wagtail) command(program, script string, args ...string) *exec.Cmd {
 	return cmd
 }
 
-// editDuring edits pages and runs visitors through a socket before, while and after the callback runs.
-func (s wagtail) editDuring(socket string, round uint64, meanwhile func()) {
+// editDuring edits pages and runs visitors through a socket before, while and after the callback runs. The
+// product is "mysql" or "panda".
+func (s wagtail) editDuring(product, socket string, round uint64, meanwhile func()) {
 	defer s.startVisitors(socket)()
 	var messages bytes.Buffer
-	cmd := s.command("python", "testdata/wagtail_edit.py", fmt.Sprint(testenv.Seed(s.t)+round), socket)
+	cmd := s.command("python", "testdata/wagtail_edit.py", fmt.Sprint(testenv.Seed(s.t)+round), socket, product)
 	cmd.Stderr = &messages
 	input, _ := cmd.StdinPipe()
 	output, _ := cmd.StdoutPipe()
@@ -173,7 +174,7 @@ func TestWagtailMovesInAndBack(t *testing.T) {
 
 	var switchOver func() string
 	var settled Status
-	s.editDuring(source.Socket(), 0, func() {
+	s.editDuring("mysql", source.Socket(), 0, func() {
 		switchOver = importUntil(t, c, n, mysql, panda)
 		leader := c.Leader(0)
 		leader.Kill()
@@ -188,7 +189,7 @@ func TestWagtailMovesInAndBack(t *testing.T) {
 
 	source.Must("%s; SET GLOBAL super_read_only = 1; CHANGE REPLICATION SOURCE TO SOURCE_HOST='%s', SOURCE_USER='mover', SOURCE_PASSWORD='secret', "+
 		"GET_SOURCE_PUBLIC_KEY=1, SOURCE_AUTO_POSITION=1; START REPLICA", regexp.MustCompile(`SET GLOBAL gtid_purged.*`).FindString(printed), c.IP(n.Number))
-	s.editDuring(n.Socket(), 1, func() {
+	s.editDuring("panda", n.Socket(), 1, func() {
 		n.Must("ALTER TABLE app.home_homepage ADD note JSON DEFAULT (JSON_ARRAY()); CREATE TABLE app.titles SELECT title FROM app.wagtailcore_page")
 		n.Must("ALTER TABLE app.visits ADD KEY (page)")
 		awaitGTIDs(t, onPanda, onMySQL)
@@ -200,7 +201,7 @@ func TestWagtailMovesInAndBack(t *testing.T) {
 	if err := c.CheckReplicas(settled); err != nil {
 		t.Error(err)
 	}
-	s.editDuring(source.Socket(), 2, func() {})
+	s.editDuring("mysql", source.Socket(), 2, func() {})
 	expectText(t, source.Conn, "SELECT CONCAT(SUM(n), ' ', (SELECT SUM(n) FROM app.counters)) FROM app.visits", fmt.Sprint(s.visits.Load(), s.visits.Load()))
 }
 

@@ -1,4 +1,4 @@
-"""Edits pages until its input ends, and prints a line for each edit. Arguments: a seed, and MySQL's socket."""
+"""Edits pages until its input ends, and prints a line for each edit. Arguments: a seed, the server's socket, and mysql or panda."""
 import os
 import random
 import select
@@ -6,7 +6,7 @@ import sys
 
 import django
 from django.conf import settings
-from django.db import OperationalError
+from django.db import IntegrityError, OperationalError
 
 sys.path.insert(0, ".")
 os.environ["DJANGO_SETTINGS_MODULE"] = "project.settings.dev"
@@ -17,6 +17,16 @@ from home.models import HomePage
 from wagtail.models import Page
 
 DEADLOCK = 1213
+OUT_OF_RANGE = 1690
+
+
+def check_search(word, page):
+    try:
+        assert [found.id for found in Page.objects.search(word)] == [page.id]
+    except IntegrityError as error:
+        # MySQL computes an infinite relevance while its estimate of the table's rows is 0.
+        if error.args[0] != OUT_OF_RANGE or sys.argv[3] != "mysql":
+            raise
 
 
 def edit(word):
@@ -29,7 +39,7 @@ def edit(word):
             page = page.add_child(instance=HomePage(title="New", slug=word))
         page.title = f"Bambus 🐼 {word}"
         page.save_revision().publish()
-        assert [found.id for found in Page.objects.search(word)] == [page.id]
+        check_search(word, page)
 
 
 deadlocks = 0
