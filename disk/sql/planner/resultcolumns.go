@@ -148,6 +148,10 @@ func ColumnForType(name string, t *values.Type) disk.Column {
 			scale := min(values.ScaleMax, values.PrecisionMax-whole)
 			fitted.SetPrecision(whole+scale, uint8(scale))
 			t, c.Length = &fitted, int(fitted.Length)
+		} else if t.Column == disk.TypeDecimal { // a number that is computed from a long string has the string's length
+			widest := *t
+			widest.SetPrecision(values.PrecisionMax, t.Decimals)
+			c.Length = min(c.Length, int(widest.Length))
 		}
 		c.Flags |= numberFlags | disk.Flags(t.Decimals&notFixed)<<8
 		if !t.Unsigned {
