@@ -135,7 +135,7 @@ func (a *Arithmetic) setIntDivType(t, u *values.Type) {
 	if k := t.Class(); k == values.ClassDecimal || k == values.ClassInt {
 		length -= int(t.Decimals)
 	}
-	a.typ.Length = uint32(length)
+	a.typ.Length = uint32(min(length, values.NumberLengthMax))
 	a.typ.Unsigned, a.typ.Nullable = t.Unsigned || u.Unsigned, true
 }
 

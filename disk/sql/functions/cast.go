@@ -32,7 +32,7 @@ func Cast(s *eval.Session, x eval.Expression, to *ast.DataType) (eval.Expression
 	case "signed", "bigint":
 		c.run = castSigned
 		c.typ.Digits = uint8(min(x.Type().Precision(), x.Type().CharLength()))
-		c.typ.Length = uint32(x.Type().CharLength())
+		c.typ.Length = uint32(min(x.Type().CharLength(), values.NumberLengthMax))
 		c.widenIntegerCast(s)
 	case "unsigned":
 		c.run, c.typ.Unsigned = castUnsigned, true

@@ -190,6 +190,10 @@ func (t *Type) Precision() int {
 	return min(n, PrecisionMax)
 }
 
+// NumberLengthMax limits the length that an integer inherits from a string. With the length of a LONGTEXT, adding a sign
+// or decimals would overflow Type.Length, and give a type that is too small for the values.
+const NumberLengthMax = 1 << 30
+
 // Widen gives an integer or a TIME the length of its longest value, so that no type derived from it loses digits. A display
 // width, as in TINYINT(1), does not limit the values.
 func (t *Type) Widen() {

@@ -11,8 +11,8 @@ import (
 	"github.com/pandabeardb/panda/wire/compat/mysqld"
 )
 
-// A number that is computed from a long string inherits the string's length. A DECIMAL column that is derived from it
-// must still have at most 65 digits, in a temporary table and in CREATE TABLE ... SELECT.
+// A number that is computed from a long string inherits the string's length. A column that is derived from it must still
+// be valid and hold the values, in a temporary table and in CREATE TABLE ... SELECT.
 func TestNumbersFromLongStrings(t *testing.T) {
 	t.Run("5.5", func(t *testing.T) {
 		compareLongOperands(t, mysqld.Start(t, mysqld.NewDir(t)), mysqld.StartPanda(t, t.TempDir()))
@@ -67,6 +67,31 @@ func compareLongOperands(t *testing.T, original, panda *mysqld.Server) {
 				}
 				if err := panda.Each(fmt.Sprintf("DROP TABLE made; %s; DROP TABLE made", definition), nil); err != nil {
 					t.Errorf("%s: a dump could not restore the table: %v", query, err)
+				}
+			}
+		}
+	}
+}
+
+// The type of a string column must not change the numbers that are computed from its values. Panda is compared with
+// itself here, because MySQL 5.5.9 loses digits in some of these statements, and crashes in others.
+func TestLongTextComputesLikeVarchar(t *testing.T) {
+	s := mysqld.StartPanda(t, t.TempDir())
+	s.Must(`CREATE DATABASE w; USE w; CREATE TABLE t (id INT, d DECIMAL(10,2), f DOUBLE(10,3), v VARCHAR(20), y LONGTEXT);
+		INSERT t VALUES (1, -1.5, 2.5, '12345', '12345'), (2, 2.25, 2.5, '-7', '-7')`)
+	for _, number := range []string{"CAST(%s AS SIGNED)", "%s DIV 1"} {
+		for _, merged := range []string{"IF(id = 1, %s, d)", "IFNULL(%s, d)", "-IF(id = 1, %s, d)", "FLOOR(IF(id = 1, %s, d))", "IF(id = 1, %s, f)"} {
+			for _, form := range []string{"SELECT %s a FROM t", "SELECT MAX(%s) a FROM t GROUP BY id", "SELECT %s a FROM t UNION ALL SELECT 0.5"} {
+				query := fmt.Sprintf(form, fmt.Sprintf(merged, number))
+				stored := func(column string) string {
+					s.Within(time.Minute)
+					s.Must("CREATE TABLE made ENGINE=MyISAM "+query, column)
+					rows := fmt.Sprintf("%s", s.Query("SELECT ROUND(a, 3) + 0.000 FROM made ORDER BY 1"))
+					s.Must("DROP TABLE made; %s; DROP TABLE made", s.Query("SHOW CREATE TABLE made")[0][1]) // as a dump would restore it
+					return rows
+				}
+				if have, want := stored("y"), stored("v"); have != want {
+					t.Errorf("%s: have %s, want %s", query, have, want)
 				}
 			}
 		}
