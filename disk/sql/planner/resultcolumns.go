@@ -152,8 +152,6 @@ func ColumnForType(name string, t *values.Type) disk.Column {
 			widest := *t
 			widest.SetPrecision(values.PrecisionMax, t.Decimals)
 			c.Length = min(c.Length, int(widest.Length))
-		} else if (t.Column == disk.TypeDouble || t.Column == disk.TypeFloat) && t.Decimals < notFixed {
-			c.Length = min(c.Length, values.DisplayWidthMax)
 		}
 		c.Flags |= numberFlags | disk.Flags(t.Decimals&notFixed)<<8
 		if !t.Unsigned {

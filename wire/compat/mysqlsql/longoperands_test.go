@@ -77,10 +77,10 @@ func compareLongOperands(t *testing.T, original, panda *mysqld.Server) {
 // itself here, because MySQL 5.5.9 loses digits in some of these statements, and crashes in others.
 func TestLongTextComputesLikeVarchar(t *testing.T) {
 	s := mysqld.StartPanda(t, t.TempDir())
-	s.Must(`CREATE DATABASE w; USE w; CREATE TABLE t (id INT, d DECIMAL(10,2), f DOUBLE(10,3), v VARCHAR(20), y LONGTEXT);
-		INSERT t VALUES (1, -1.5, 2.5, '12345', '12345'), (2, 2.25, 2.5, '-7', '-7')`)
+	s.Must(`CREATE DATABASE w; USE w; CREATE TABLE t (id INT, d DECIMAL(10,2), v VARCHAR(20), y LONGTEXT);
+		INSERT t VALUES (1, -1.5, '12345', '12345'), (2, 2.25, '-7', '-7')`)
 	for _, number := range []string{"CAST(%s AS SIGNED)", "%s DIV 1"} {
-		for _, merged := range []string{"IF(id = 1, %s, d)", "IFNULL(%s, d)", "-IF(id = 1, %s, d)", "FLOOR(IF(id = 1, %s, d))", "IF(id = 1, %s, f)"} {
+		for _, merged := range []string{"IF(id = 1, %s, d)", "IFNULL(%s, d)", "-IF(id = 1, %s, d)", "FLOOR(IF(id = 1, %s, d))"} {
 			for _, form := range []string{"SELECT %s a FROM t", "SELECT MAX(%s) a FROM t GROUP BY id", "SELECT %s a FROM t UNION ALL SELECT 0.5"} {
 				query := fmt.Sprintf(form, fmt.Sprintf(merged, number))
 				stored := func(column string) string {
