@@ -97,7 +97,7 @@ func TestSourceStopsReplicatingDuringTheSwitchOver(t *testing.T) {
 	switchOver := p.start(p.config, Following)
 	lock := p.lockOnTarget("shop.t")
 	p.sendToTarget("INSERT shop.t VALUES (1)")
-	switchOver = p.beginSwitch(switchOver)
+	switchOver, _ = p.beginSwitch(switchOver)
 	p.source.Must("STOP SLAVE")
 	lock.Close()
 	p.wantNoSwitch(switchOver, "stopped, read-only slave")

@@ -97,7 +97,7 @@ func TestSourceIsDownWhileTheTargetIsBehind(t *testing.T) {
 			}
 			p.cutOff(proxy)
 
-			switchOver = p.beginSwitch(switchOver)
+			switchOver, awaitPolls := p.beginSwitch(switchOver)
 			want := "[]"
 			switch outcome {
 			case "returns", "returns briefly":
@@ -112,7 +112,7 @@ func TestSourceIsDownWhileTheTargetIsBehind(t *testing.T) {
 				want = "[[2]]"
 			}
 			lockT.Close()
-			time.Sleep(quietFor) // the switch-over sees the target between the two transactions
+			awaitPolls(10) // the switch-over sees the target between the two transactions
 			lockU.Close()
 
 			result, err := switchOver()
@@ -181,8 +181,9 @@ func TestSlaveWithGTIDsHasNeverConnected(t *testing.T) {
 }
 
 // beginSwitch starts a switch-over that has to wait for the target. It returns when the import has polled the target
-// for longer than an idle SQL thread may take. The returned function waits for the result.
-func (p *pair) beginSwitch(switchOver func() (Result, error)) (finish func() (Result, error)) {
+// for longer than an idle SQL thread may take. The function `finish` waits for the result, and `awaitPolls` waits until
+// the import has polled n more times or has ended.
+func (p *pair) beginSwitch(switchOver func() (Result, error)) (finish func() (Result, error), awaitPolls func(n int)) {
 	polls := func() int {
 		n, _ := strconv.Atoi(string(p.target.Query("SHOW GLOBAL STATUS LIKE 'Com_show_slave_status'")[0][1]))
 		return n
@@ -190,16 +191,20 @@ func (p *pair) beginSwitch(switchOver func() (Result, error)) (finish func() (Re
 	var result Result
 	var err error
 	var ended atomic.Bool
-	enough := polls() + 2*idlePollsMax
 	go func() {
 		result, err = switchOver()
 		ended.Store(true)
 	}()
-	testenv.Await(p.t, "the switch-over to wait", func() bool { return ended.Load() || polls() >= enough })
-	return func() (Result, error) {
+	finish = func() (Result, error) {
 		testenv.Await(p.t, "the switch-over to end", ended.Load)
 		return result, err
 	}
+	awaitPolls = func(n int) {
+		enough := polls() + n
+		testenv.Await(p.t, "the switch-over to poll", func() bool { return ended.Load() || polls() >= enough })
+	}
+	awaitPolls(2 * idlePollsMax)
+	return finish, awaitPolls
 }
 
 // lockOnTarget blocks the target's writes to a table until the returned connection is closed.
