@@ -34,7 +34,7 @@
 //     differs fails the test.
 //   - consequence: panda returns an error for a statement that uses a table, routine or variable which an earlier
 //     difference has changed. If panda answers such a statement differently without an error, the statement must be
-//     listed, unless it reads the real clock or a connection ID.
+//     listed.
 //   - undecided: panda agrees with neither original, but the originals disagree with each other, or the statement reads
 //     the real clock or a connection ID.
 //   - later: panda refuses a statement as 5.7 does, and 5.5.9 accepts it.

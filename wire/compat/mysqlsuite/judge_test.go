@@ -317,8 +317,6 @@ func (r *recording) replay(play func(step) *answer) (findings []*finding, compar
 			return append(findings, f), compared
 		case consequence && f.have.Code != 0:
 			f.class = "consequence"
-		case st.Action == "query" && unrepeatable.MatchString(statement): // it cannot be listed, because it may agree by chance
-			f.class = "undecided"
 		case consequence && st.Action == "query": // the statement must be listed as an exception, even if the originals disagree
 		case !agreed || unrepeatable.MatchString(statement):
 			f.class = "undecided"

@@ -24,7 +24,6 @@ func TestEarlierDifferenceExcusesOnlyErrors(t *testing.T) {
 	add(query("INSERT INTO t VALUES (1)"), ok, refused, "new fails")
 	add(table, rows("1"), rows(), "new table")
 	add(query("SELECT * FROM t"), rows("1"), rows(), "new rows")
-	add(query("SELECT CONNECTION_ID() FROM t"), rows("4"), rows("3"), "undecided rows")
 	add(query("SELECT f(a) FROM t"), ok, refused, "consequence fails")
 	add(query("INSERT INTO t VALUES (2)"), ok, ok)
 	add(table, rows("1", "2"), rows("2")) // the same row is missing
