@@ -336,7 +336,20 @@ func (c *Column) FromMergedView() bool { return c.Table != nil && c.Table.inMerg
 
 // CreateTableColumn returns the column that CREATE TABLE … SELECT creates: a copy of a table column, or a column for a
 // function's result. For such a result, INT holds one more digit than it does in a temporary table.
+//
+// A computed FLOAT or DOUBLE can inherit the length of a long string. A dump could not restore such a width, and the .frm
+// file would truncate it to 16 bits, which clips the values. The column gets no fixed scale instead.
 func (q *Query) CreateTableColumn(s *eval.Session, i int) disk.Column {
+	c := q.columnOfAnyWidth(s, i)
+	if (c.Type == disk.TypeDouble || c.Type == disk.TypeFloat) && c.Length > values.DisplayWidthMax {
+		c.Length = doubleDigits
+		c.Flags |= notFixed << 8
+	}
+	return c
+}
+
+// columnOfAnyWidth is CreateTableColumn without the limit on the width.
+func (q *Query) columnOfAnyWidth(s *eval.Session, i int) disk.Column {
 	if t := q.boundDecimalType(s, i); t != nil { // later rows may need more digits than this value has
 		wide := *t
 		wide.Nullable = true

@@ -2,6 +2,8 @@ package mysqlsql
 
 import (
 	"fmt"
+	"math/rand/v2"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -76,24 +78,55 @@ func compareLongOperands(t *testing.T, original, panda *mysqld.Server) {
 // The type of a string column must not change the numbers that are computed from its values. Panda is compared with
 // itself here, because MySQL 5.5.9 loses digits in some of these statements, and crashes in others.
 func TestLongTextComputesLikeVarchar(t *testing.T) {
-	s := mysqld.StartPanda(t, t.TempDir())
-	s.Must(`CREATE DATABASE w; USE w; CREATE TABLE t (id INT, d DECIMAL(10,2), v VARCHAR(20), y LONGTEXT);
-		INSERT t VALUES (1, -1.5, '12345', '12345'), (2, 2.25, '-7', '-7')`)
-	for _, number := range []string{"CAST(%s AS SIGNED)", "%s DIV 1"} {
-		for _, merged := range []string{"IF(id = 1, %s, d)", "IFNULL(%s, d)", "-IF(id = 1, %s, d)", "FLOOR(IF(id = 1, %s, d))"} {
-			for _, form := range []string{"SELECT %s a FROM t", "SELECT MAX(%s) a FROM t GROUP BY id", "SELECT %s a FROM t UNION ALL SELECT 0.5"} {
-				query := fmt.Sprintf(form, fmt.Sprintf(merged, number))
-				stored := func(column string) string {
-					s.Within(time.Minute)
-					s.Must("CREATE TABLE made ENGINE=MyISAM "+query, column)
-					rows := fmt.Sprintf("%s", s.Query("SELECT ROUND(a, 3) + 0.000 FROM made ORDER BY 1"))
-					s.Must("DROP TABLE made; %s; DROP TABLE made", s.Query("SHOW CREATE TABLE made")[0][1]) // as a dump would restore it
-					return rows
+	operands := []string{"w", "x", "m", "y", "u", "CONCAT(x, '')", "CONCAT(x, '', '0')", "CONCAT(x, LEFT(z, id - id), '.')", "TRIM(y)"}
+	longColumn := regexp.MustCompile(`\b[wxmyuz]\b`)
+	numbers := []string{"%s", "CAST(%s AS SIGNED)", "CAST(%s AS UNSIGNED)", "%s DIV 1", "ROUND(%s, 2)", "FLOOR(%s)", "TRUNCATE(%s, 1)"}
+	steps := []string{
+		"%s", "-%s", "ABS(%s)", "FLOOR(%s)", "ROUND(%s, 1)", "(%s + @)", "(%s * @)", "(%s / @)", "(%s MOD @)", "(%s DIV @)",
+		"IF(id = 1, %s, @)", "IFNULL(%s, @)", "COALESCE(%s, @)", "NULLIF(%s, @)", "GREATEST(%s, @)", "CASE id WHEN 1 THEN %s ELSE @ END",
+	}
+	forms := []string{
+		"SELECT %s a FROM t", "SELECT MAX(%s) a FROM t GROUP BY id", "SELECT SUM(%s) a FROM t GROUP BY id",
+		"SELECT %s a FROM t UNION ALL SELECT @ FROM t", "SELECT @ a FROM t UNION ALL SELECT %s FROM t", "SELECT * FROM (SELECT %s a FROM t) q",
+	}
+	for _, version := range []string{"5.5", "8.4"} {
+		t.Run(version, func(t *testing.T) {
+			s := mysqld.StartPanda(t, t.TempDir(), "--panda-mysql-version="+version)
+			s.Must(`CREATE DATABASE w; USE w; SET sql_mode = '';
+				CREATE TABLE t (id INT, d DECIMAL(10,2), f DOUBLE(10,3), g FLOAT(6,2), v VARCHAR(20), w VARCHAR(300), x TEXT, m MEDIUMTEXT,
+					y LONGTEXT, u LONGTEXT CHARSET utf8, z TINYTEXT);
+				INSERT t (id, d, f, g, v) VALUES (1, -1.5, 2.5, 0.5, '12345'), (2, 2.25, 4.25, -8, '7');
+				UPDATE t SET w = v, x = v, m = v, y = v, u = v, z = v`)
+			stored := func(query string) string {
+				s.Within(time.Minute)
+				if err := s.Each("CREATE TABLE made ENGINE=MyISAM "+query, nil); err != nil {
+					if !strings.Contains(err.Error(), "UNSIGNED value is out of range") {
+						t.Errorf("%s: %v", query, err)
+					}
+					return "negative"
 				}
-				if have, want := stored("y"), stored("v"); have != want {
-					t.Errorf("%s: have %s, want %s", query, have, want)
+				rows := fmt.Sprintf("%s", s.Query("SELECT CAST(a AS DECIMAL(30,3)) FROM made ORDER BY 1"))
+				definition := s.Query("SHOW CREATE TABLE made")[0][1]
+				if err := s.Each(fmt.Sprintf("DROP TABLE made; %s; DROP TABLE made", definition), nil); err != nil {
+					t.Errorf("%s: a dump could not restore the table: %v", query, err)
+				}
+				return rows
+			}
+			random := rand.New(rand.NewPCG(testenv.Seed(t), 0))
+			pick := func(list []string) string {
+				return strings.ReplaceAll(list[random.IntN(len(list))], "@", []string{"id", "d", "f", "g"}[random.IntN(4)])
+			}
+			for range testenv.Scale(300, 5000) {
+				number := pick(numbers)
+				for range 1 + random.IntN(3) {
+					number = fmt.Sprintf(pick(steps), number)
+				}
+				query, operand := fmt.Sprintf(pick(forms), number), pick(operands)
+				short := longColumn.ReplaceAllString(operand, "v")
+				if have, want := stored(fmt.Sprintf(query, operand)), stored(fmt.Sprintf(query, short)); have != want {
+					t.Errorf("%s: have %s, want %s", fmt.Sprintf(query, operand), have, want)
 				}
 			}
-		}
+		})
 	}
 }
