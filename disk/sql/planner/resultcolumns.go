@@ -338,12 +338,13 @@ func (c *Column) FromMergedView() bool { return c.Table != nil && c.Table.inMerg
 // function's result. For such a result, INT holds one more digit than it does in a temporary table.
 //
 // A computed FLOAT or DOUBLE can inherit the length of a long string. A dump could not restore such a width, and the .frm
-// file would truncate it to 16 bits, which clips the values. The column gets no fixed scale instead.
+// file would truncate it to 16 bits, which clips the values. The column gets the largest width that can be declared, and
+// keeps its scale, to which the values are rounded. A width that merging two declared columns can give is left alone,
+// because their values may need it.
 func (q *Query) CreateTableColumn(s *eval.Session, i int) disk.Column {
 	c := q.columnOfAnyWidth(s, i)
-	if (c.Type == disk.TypeDouble || c.Type == disk.TypeFloat) && c.Length > values.DisplayWidthMax {
-		c.Length = doubleDigits
-		c.Flags |= notFixed << 8
+	if (c.Type == disk.TypeDouble || c.Type == disk.TypeFloat) && c.Length > values.DisplayWidthMax+values.ScaleMax {
+		c.Length = values.DisplayWidthMax
 	}
 	return c
 }

@@ -95,8 +95,9 @@ func TestLongTextComputesLikeVarchar(t *testing.T) {
 			s.Must(`CREATE DATABASE w; USE w; SET sql_mode = '';
 				CREATE TABLE t (id INT, d DECIMAL(10,2), f DOUBLE(10,3), g FLOAT(6,2), v VARCHAR(20), w VARCHAR(300), x TEXT, m MEDIUMTEXT,
 					y LONGTEXT, u LONGTEXT CHARSET utf8, z TINYTEXT);
-				INSERT t (id, d, f, g, v) VALUES (1, -1.5, 2.5, 0.5, '12345'), (2, 2.25, 4.25, -8, '7');
+				INSERT t (id, d, f, g, v) VALUES (1, -1.5, 4.1, 0.7, '12345'), (2, 2.25, 2.3, -19.99, '7');
 				UPDATE t SET w = v, x = v, m = v, y = v, u = v, z = v`)
+			shown := "a"
 			stored := func(query string) string {
 				s.Within(time.Minute)
 				if err := s.Each("CREATE TABLE made ENGINE=MyISAM "+query, nil); err != nil {
@@ -105,27 +106,39 @@ func TestLongTextComputesLikeVarchar(t *testing.T) {
 					}
 					return "negative"
 				}
-				rows := fmt.Sprintf("%s", s.Query("SELECT CAST(a AS DECIMAL(30,3)) FROM made ORDER BY 1"))
+				rows := fmt.Sprintf("%s", s.Query("SELECT "+shown+" FROM made ORDER BY a + 0"))
 				definition := s.Query("SHOW CREATE TABLE made")[0][1]
 				if err := s.Each(fmt.Sprintf("DROP TABLE made; %s; DROP TABLE made", definition), nil); err != nil {
 					t.Errorf("%s: a dump could not restore the table: %v", query, err)
 				}
 				return rows
 			}
-			random := rand.New(rand.NewPCG(testenv.Seed(t), 0))
-			pick := func(list []string) string {
-				return strings.ReplaceAll(list[random.IntN(len(list))], "@", []string{"id", "d", "f", "g"}[random.IntN(4)])
-			}
-			for range testenv.Scale(300, 5000) {
-				number := pick(numbers)
-				for range 1 + random.IntN(3) {
-					number = fmt.Sprintf(pick(steps), number)
-				}
-				query, operand := fmt.Sprintf(pick(forms), number), pick(operands)
+			compare := func(query, operand string) {
 				short := longColumn.ReplaceAllString(operand, "v")
 				if have, want := stored(fmt.Sprintf(query, operand)), stored(fmt.Sprintf(query, short)); have != want {
 					t.Errorf("%s: have %s, want %s", fmt.Sprintf(query, operand), have, want)
 				}
+			}
+			for _, operand := range []string{"w", "x", "y"} {
+				for _, other := range []string{"d", "g", "f * 3"} {
+					compare("SELECT CASE id WHEN 1 THEN CAST(%s AS SIGNED) ELSE "+other+" END a FROM t", operand)
+					compare("SELECT MAX(IF(id = 1, %s DIV 1, "+other+")) a FROM t GROUP BY id", operand)
+				}
+			}
+			// In some nested expressions, MySQL's rules give a long operand another scale. So only the values are compared
+			// from here on, and the floating-point numbers are exact in binary.
+			shown = "CAST(a AS DECIMAL(30,3))"
+			s.Must("UPDATE t SET f = IF(id = 1, 2.5, 4.25), g = IF(id = 1, 0.5, -8)")
+			random := rand.New(rand.NewPCG(testenv.Seed(t), 0))
+			pick := func(list []string) string {
+				return strings.ReplaceAll(list[random.IntN(len(list))], "@", []string{"id", "d", "f", "g"}[random.IntN(4)])
+			}
+			for range testenv.Scale(200, 5000) {
+				number := pick(numbers)
+				for range 1 + random.IntN(3) {
+					number = fmt.Sprintf(pick(steps), number)
+				}
+				compare(fmt.Sprintf(pick(forms), number), pick(operands))
 			}
 		})
 	}
