@@ -342,8 +342,9 @@ func (c *Column) FromMergedView() bool { return c.Table != nil && c.Table.inMerg
 // keeps its scale, to which the values are rounded. A width that merging two declared columns can give is left alone,
 // because their values may need it.
 func (q *Query) CreateTableColumn(s *eval.Session, i int) disk.Column {
+	const mergedWidthMax = values.DisplayWidthMax + 1 + values.ScaleMax // with a decimal point
 	c := q.columnOfAnyWidth(s, i)
-	if (c.Type == disk.TypeDouble || c.Type == disk.TypeFloat) && c.Length > values.DisplayWidthMax+values.ScaleMax {
+	if (c.Type == disk.TypeDouble || c.Type == disk.TypeFloat) && c.Length > mergedWidthMax {
 		c.Length = values.DisplayWidthMax
 	}
 	return c

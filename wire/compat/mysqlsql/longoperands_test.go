@@ -143,3 +143,15 @@ func TestLongTextComputesLikeVarchar(t *testing.T) {
 		})
 	}
 }
+
+// A column that merges the widest declared columns is wider than 255, and must hold their values.
+func TestWidestDoublesAreNotClipped(t *testing.T) {
+	s := mysqld.StartPanda(t, t.TempDir())
+	s.Must("CREATE DATABASE w; USE w; CREATE TABLE t (id INT, a DOUBLE(255,0), b DOUBLE(255,30)); INSERT t VALUES (1, 1e240, 1.5)")
+	for _, query := range []string{"SELECT CASE id WHEN 1 THEN a ELSE b END c FROM t", "SELECT a c FROM t UNION SELECT b FROM t"} {
+		s.Must("DROP TABLE IF EXISTS made; CREATE TABLE made %s", query)
+		if kept := s.Query("SELECT MAX(c) > 1e239 FROM made")[0][0]; string(kept) != "1" {
+			t.Errorf("%s: the value was clipped", query)
+		}
+	}
+}
