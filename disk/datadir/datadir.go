@@ -3,6 +3,7 @@ package datadir
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path"
 	"path/filepath"
@@ -385,6 +386,9 @@ func (d *Dir) Tables(schema string) (names []Name, err error) {
 			continue
 		}
 		its, err := d.TablesOf(s)
+		if errors.Is(err, fs.ErrNotExist) { // the database has just been dropped
+			continue
+		}
 		if err != nil {
 			return nil, err
 		}

@@ -48,6 +48,25 @@ func TestFailedLookupIsAnError(t *testing.T) {
 	}
 }
 
+// A database can be dropped between the listing of the databases and that of its tables.
+func TestTablesSkipsDroppedDatabase(t *testing.T) {
+	m := diotest.New()
+	d := openWithSchema(t, m)
+	_, err := makeFilled(d, "t", "MyISAM", 1)
+	mustSucceed(t, errors.Join(err, d.CreateSchema("dropped", 8)))
+	for cause, want := range map[error]error{syscall.ENOENT: nil, syscall.EIO: syscall.EIO, syscall.EACCES: syscall.EACCES} {
+		m.Before(func(e diotest.Event) error {
+			if e.Call == "list" && e.Name == "dropped" {
+				return cause
+			}
+			return nil
+		})
+		if names, err := d.Tables(""); !errors.Is(err, want) || err == nil && len(names) != 1 {
+			t.Errorf("%v: %v, %v", cause, names, err)
+		}
+	}
+}
+
 // No single failure lets a new table overwrite the rows of an orphan.
 func TestOrphanSurvivesFailedLookup(t *testing.T) {
 	m := diotest.New()

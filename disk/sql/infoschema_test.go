@@ -3,9 +3,11 @@ package sql_test
 import (
 	"fmt"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/pandabeardb/panda/disk/sql/sqltest"
+	"github.com/pandabeardb/panda/internal/testenv"
 )
 
 // A question about one table gives the rows of a scan, but opens no other table.
@@ -32,6 +34,36 @@ func TestCatalogLooksUpOneTable(t *testing.T) {
 		g.run("SELECT COUNT(*) FROM information_schema.tables WHERE table_name = 't'", "\n2\n")
 		if open := sqltest.Run(g.Session, "SHOW OPEN TABLES"); strings.Contains(open, "untouched") || !strings.Contains(open, "é.x") {
 			t.Error(open)
+		}
+	}
+}
+
+// DROP DATABASE does not wait for the readers of information_schema, which must skip what has vanished.
+func TestCatalogWhileDatabaseIsDropped(t *testing.T) {
+	testenv.LongOnly(t)
+	for _, h := range []*house{newHouse(t), newHouse84(t)} {
+		owner, reader := h.guest("test"), h.guest("test")
+		var done atomic.Bool
+		go func() {
+			defer done.Store(true)
+			for i := range 500 {
+				owner.run("CREATE DATABASE e", "")
+				if i%20 == 0 {
+					owner.run("CREATE TABLE e.parent (id INT PRIMARY KEY) ENGINE=InnoDB", "")
+					owner.run("CREATE TABLE e.child (id INT, FOREIGN KEY (id) REFERENCES e.parent (id)) ENGINE=InnoDB", "")
+					owner.run("CREATE VIEW e.v AS SELECT id FROM e.parent", "")
+					owner.run("CREATE TRIGGER e.g BEFORE INSERT ON e.parent FOR EACH ROW SET @a = 1", "")
+				}
+				owner.run("DROP DATABASE e", "")
+			}
+		}()
+		for !done.Load() {
+			for _, from := range []string{"SCHEMATA WHERE schema_name", "TABLES WHERE table_schema", "COLUMNS WHERE table_schema",
+				"KEY_COLUMN_USAGE WHERE table_schema", "REFERENTIAL_CONSTRAINTS WHERE constraint_schema", "TRIGGERS WHERE trigger_schema"} {
+				if have := sqltest.Run(reader.Session, "SELECT * FROM information_schema."+from+" = 'e'"); strings.Contains(have, "ERROR ") {
+					t.Errorf("%s: %s", from, have)
+				}
+			}
 		}
 	}
 }
