@@ -5,6 +5,7 @@ import (
 	"io"
 
 	"github.com/pandabeardb/panda/disk/dio"
+	"github.com/pandabeardb/panda/internal/memlimit"
 )
 
 const (
@@ -52,6 +53,9 @@ func (w *window) at(offset int64, n int) ([]byte, error) {
 	rest := (int(min(w.size-w.start, windowScan)) + dio.BlockSize - 1) / dio.BlockSize * dio.BlockSize
 	want := max(need, min(w.chunk, rest))
 	if len(w.room) < want {
+		if want > windowScan {
+			memlimit.MakeRoom(int64(want))
+		}
 		w.room = dio.Aligned(want)
 	}
 	got, err := w.file.ReadAt(w.room[:want], w.start)

@@ -62,6 +62,10 @@ func Fits(n int64) bool {
 	}
 }
 
+// MakeRoom precedes a large allocation that the caller cannot refuse. If the heap is nearly full, it waits for a
+// collection: the runtime's limit is soft, and large allocations can outrun a collection in the background.
+func MakeRoom(n int64) { Fits(n) }
+
 // meterStep is the number of bytes that a Meter counts between calls of Fits. One call costs about a microsecond.
 const meterStep = 256 << 10
 

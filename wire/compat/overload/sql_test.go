@@ -296,9 +296,11 @@ func TestSQLInputs(t *testing.T) {
 					}
 					t.Logf("%.100v", err)
 				})
-				if err := s.Each(sqlCleanup, nil); err != nil {
-					t.Error(err)
-				}
+				measure(t, s.Pid(), capMB, func() {
+					if err := s.Each(sqlCleanup, nil); err != nil {
+						t.Error(err)
+					}
+				})
 			})
 			if !passed {
 				s.Kill()
