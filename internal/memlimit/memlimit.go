@@ -62,9 +62,25 @@ func Fits(n int64) bool {
 	}
 }
 
-// MakeRoom precedes a large allocation that the caller cannot refuse. If the heap is nearly full, it waits for a
-// collection: the runtime's limit is soft, and large allocations can outrun a collection in the background.
-func MakeRoom(n int64) { Fits(n) }
+// MakeRoom precedes a large allocation that the caller cannot refuse. If the heap is nearly full and has grown since the
+// last collection, it waits for a collection: the runtime's limit is soft, and large allocations can outrun a collection
+// in the background.
+func MakeRoom(n int64) { makeRoom(n, Available()) }
+
+func makeRoom(n, available int64) {
+	isDue := func() bool {
+		state := readHeap()
+		return state.allocated-cacheUsed.Load()+n > available/6*5 && state.allocated-state.live > available/16
+	}
+	if available == 0 || !isDue() {
+		return
+	}
+	collecting.Lock()
+	defer collecting.Unlock()
+	if isDue() {
+		runtime.GC()
+	}
+}
 
 // meterStep is the number of bytes that a Meter counts between calls of Fits. One call costs about a microsecond.
 const meterStep = 256 << 10

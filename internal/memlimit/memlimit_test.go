@@ -1,12 +1,35 @@
 package memlimit
 
 import (
+	"math"
 	"runtime"
 	"runtime/debug"
 	"testing"
 
 	"github.com/pandabeardb/panda/internal/invariant"
 )
+
+// This test precedes TestLimit, after which the package controls the runtime's settings.
+func TestMakeRoomCollectsOnlyGarbageOfAFullHeap(t *testing.T) {
+	const mb = 1 << 20
+	defer debug.SetGCPercent(debug.SetGCPercent(-1))
+	defer debug.SetMemoryLimit(debug.SetMemoryLimit(math.MaxInt64))
+	for _, c := range []struct {
+		liveMB, garbageMB int
+		collections       int64
+	}{{10, 30, 0}, {90, 0, 0}, {60, 30, 1}} {
+		kept := make([]byte, c.liveMB*mb)
+		runtime.GC()
+		runtime.KeepAlive(make([]byte, c.garbageMB*mb))
+		before := readHeap().forced
+		makeRoom(2*mb, 100*mb)
+		makeRoom(2*mb, 100*mb)
+		if have := readHeap().forced - before; have != c.collections {
+			t.Errorf("%+v: %d collections", c, have)
+		}
+		runtime.KeepAlive(kept)
+	}
+}
 
 func TestLimit(t *testing.T) {
 	if invariant.On {
