@@ -14,7 +14,7 @@ var (
 	heapMax      atomic.Int64 // 0: no limit is known
 	cachePlanned atomic.Int64
 	cacheUsed    atomic.Int64
-	collecting   sync.Mutex // lets concurrent callers of Fits share one collection
+	collecting   sync.Mutex // lets concurrent callers share one collection
 )
 
 // PlanCache declares a cache on the Go heap that will grow to the given size and never shrink.
@@ -62,9 +62,9 @@ func Fits(n int64) bool {
 	}
 }
 
-// MakeRoom precedes a large allocation that the caller cannot refuse. If the heap is nearly full and has grown since the
-// last collection, it waits for a collection: the runtime's limit is soft, and large allocations can outrun a collection
-// in the background.
+// MakeRoom precedes a large allocation that the caller cannot refuse. If the heap is nearly full, it waits for a
+// collection: the runtime's limit is soft, and large allocations can outrun a collection in the background. The heap must
+// also have grown by a sixteenth of the available memory since the last collection, or another would free too little.
 func MakeRoom(n int64) { makeRoom(n, Available()) }
 
 func makeRoom(n, available int64) {
