@@ -84,7 +84,7 @@ const (
 func (g generator) binaryBurst() burst {
 	b := burst{binary: true}
 	quiet := g.often(40)
-	read := false
+	read, damaged := false, false
 	for range 1 + g.IntN(12) {
 		p := g.packet(quiet)
 		switch p.opcode {
@@ -97,6 +97,11 @@ func (g generator) binaryBurst() burst {
 		}
 		if g.often(5) {
 			g.damage(&p)
+		}
+		// After a false header, a server may read the bytes of a CAS token as text or as a length. Each server issues
+		// its own tokens, so the two would not get the same input.
+		if damaged = damaged || p.lie != nil; damaged {
+			p.token = withTokens(p.token, nil)
 		}
 		b.commands = append(b.commands, p)
 	}
