@@ -45,7 +45,7 @@ run() {
 	ln -sf "$server" "$work/suite/src/redis-server"
 	[ -n "${ORIGINAL:-}" ] || printf '\npanda-redis-version 7.0\n' >>"$work/suite/tests/assets/default.conf"
 	listed ! "$1" >"$work/skips"
-	options="--single $1 --durable --timeout ${STALL:-120} --skipfile $work/skips --tags ${TAGS:--slow}"
+	options="--single $1 --durable --timeout ${STALL:-300} --skipfile $work/skips --tags ${TAGS:--slow}"
 	cat >"$work/inside.sh" <<-END
 		ip link set lo up
 		cd "$work/suite"

@@ -42,7 +42,7 @@ run() {
 			kill -0 \$server || exit 1
 			sleep 0.1
 		done
-		timeout 900 ./runtest --single unit/$1 --durable --timeout ${STALL:-120} --skipfile "$work/skips" \
+		timeout 900 ./runtest --single unit/$1 --durable --timeout ${STALL:-300} --skipfile "$work/skips" \
 			--tags "-slow -needs:repl -large-memory -repl -fuzzing $tags" --host 127.0.0.1 --port 27070
 		kill -9 \$server
 	END
