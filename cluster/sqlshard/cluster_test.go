@@ -33,7 +33,8 @@ type cluster struct {
 	nodes []*node
 	first consensus.ID
 
-	hasOlderNode atomic.Bool // some node cannot apply entries with results
+	hasOlderNode atomic.Bool       // some node cannot apply entries with results
+	join         func(*sql.Server) // if set, connects each server to other shards
 
 	mu    sync.Mutex
 	conns map[net.Conn][2]*node
@@ -158,13 +159,21 @@ func assemble(dir *datadir.Dir) (*sql.Server, func(), error) {
 	return s, nil, err
 }
 
+func (c *cluster) assemble(dir *datadir.Dir) (*sql.Server, func(), error) {
+	s, closeServer, err := assemble(dir)
+	if err == nil && c.join != nil {
+		c.join(s)
+	}
+	return s, closeServer, err
+}
+
 func (c *cluster) start(n *node) *Shard {
 	log := slog.New(slog.NewTextHandler(io.MultiWriter(c.t.Output(), &c.errors), nil)).With("node", n.id)
 	dial := func(_ context.Context, to route.NodeID, service string) (net.Conn, error) {
 		return c.dial(n, c.nodes[to-1], service)
 	}
 	host := consensus.NewHost(consensus.HostConfig{Self: n.id, Dial: dial, Log: log})
-	s, err := Open(Options{Storage: &simulatedStorage{node: n}, LogFS: n.log, Host: host, Group: 1, Self: n.id, First: c.first, Dial: dial, Directory: smallDirectory, Assemble: assemble, Log: log,
+	s, err := Open(Options{Storage: &simulatedStorage{node: n}, LogFS: n.log, Host: host, Group: 1, Self: n.id, First: c.first, Dial: dial, Directory: smallDirectory, Assemble: c.assemble, Log: log,
 		AllReadResults: func() bool { return !c.hasOlderNode.Load() }, altered: n.noteAltered})
 	c.check(err)
 	c.mu.Lock()

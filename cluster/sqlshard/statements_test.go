@@ -207,3 +207,20 @@ func TestCatalogTablesWithoutAColumn(t *testing.T) {
 		c.wantEqual()
 	})
 }
+
+// A restored dump stores programs as rows. Each replica must load them, or DROP DATABASE would leave their rows there.
+func TestProgramsStoredAsRowsAreDroppedEverywhere(t *testing.T) {
+	simulateBoth(t, 3, func(c *cluster) {
+		c.run(`CREATE DATABASE d; CREATE PROCEDURE d.p() DO 1; CREATE EVENT d.e ON SCHEDULE EVERY 1 DAY STARTS NOW() + INTERVAL 1 DAY DO DO 1;
+			CREATE DATABASE dump; CREATE TABLE dump.proc SELECT * FROM mysql.proc; CREATE TABLE dump.event SELECT * FROM mysql.event; DROP DATABASE d`)
+		const restore = "INSERT mysql.proc SELECT * FROM dump.proc; INSERT mysql.event SELECT * FROM dump.event"
+		for _, script := range []string{restore, "LOCK TABLES mysql.proc WRITE, mysql.event WRITE, dump.proc WRITE, dump.event WRITE; " + restore} {
+			c.connect(c.leader(), false).run("CREATE DATABASE d; " + script)
+			c.transfer(c.followers()[0]) // this ends the session, and with it any locks
+			c.wantEverywhere("SELECT (SELECT COUNT(*) FROM information_schema.routines), (SELECT COUNT(*) FROM information_schema.events)", "1 1")
+			c.run("DROP DATABASE d")
+			c.wantEverywhere("SELECT name FROM mysql.proc UNION ALL SELECT name FROM mysql.event", "")
+			c.wantEqual()
+		}
+	})
+}

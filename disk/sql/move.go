@@ -294,7 +294,7 @@ func (m *Mover) DiscardCopy(ctx context.Context, database string) error {
 		return err
 	}
 	defer link.Close()
-	_, err = link.Send(&Delivery{Action: deliverLoad, Database: database})
+	_, err = link.Send(&Delivery{Action: deliverComplete, Database: database})
 	return err
 }
 

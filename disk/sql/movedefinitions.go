@@ -212,12 +212,22 @@ func (r *replicator) store(m *movedDefinition) error {
 	return r.session.schemaChange().setTriggers(source, triggers)
 }
 
-// storeProgram writes the row of a routine or an event. The target loads the programs after all have arrived.
+// storeProgram writes the row of a routine or an event, and loads it at once, as the followers do. If this leader is
+// deposed, DROP DATABASE and the check for uncommitted work see only the loaded programs. holdsEvents keeps an event
+// from running before the switch.
 func (r *replicator) storeProgram(m *movedDefinition) error {
+	s := r.session.server
+	where := whereDatabase(m.Program.Schema) + fmt.Sprintf(" AND name = _utf8 x'%x'", m.Program.Name)
 	if m.Program.Kind == objectEvent {
-		return r.session.server.StoreEvent(m.Row)
+		if err := s.StoreEvent(m.Row); err != nil {
+			return err
+		}
+		return s.loadEventsWhere(where, time.Now())
 	}
-	return r.session.server.writeSystemTable("proc", m.Row)
+	if err := s.writeSystemTable("proc", m.Row); err != nil {
+		return err
+	}
+	return s.loadRoutinesWhere(where)
 }
 
 // eventRows returns the statements that store a database's events as they are now.

@@ -43,7 +43,7 @@ func (d *departure) switchWhenFree() error {
 	if err := d.catchUp(); err != nil {
 		return err
 	}
-	if _, err := d.send(&Delivery{Action: deliverLoad}); err != nil {
+	if _, err := d.send(&Delivery{Action: deliverComplete}); err != nil {
 		return err
 	}
 	for deadline := time.Now().Add(switchPatience); ; {

@@ -57,7 +57,7 @@ func lacksColumn(err error) bool { return err != nil && toMySQLError(err).Code =
 // loadRoutines reads mysql.proc, and forgets the routines whose rows are gone.
 func (s *Server) loadRoutines() error {
 	before := s.routines.List()
-	err := s.readSystemTable("proc", programs.SelectRoutines, func(row []values.Value) { s.routines.Put(programs.RoutineFromRow(row)) })
+	err := s.loadRoutinesWhere("")
 	for _, old := range before { // every routine that was just read is a new object
 		if err == nil && s.routines.Get(old.Schema, old.Name, old.Function) == old && s.hasSystemTable("proc") {
 			s.routines.Drop(old)
@@ -68,14 +68,24 @@ func (s *Server) loadRoutines() error {
 
 // loadEvents is loadRoutines for mysql.event.
 func (s *Server) loadEvents() error {
-	before, now := s.events.List(), time.Now()
-	err := s.readSystemTable("event", programs.SelectEvents, func(row []values.Value) { s.events.Put(programs.EventFromRow(row), now) })
+	before := s.events.List()
+	err := s.loadEventsWhere("", time.Now())
 	for _, old := range before {
 		if err == nil && s.events.Get(old.Schema, old.Name) == old && s.hasSystemTable("event") {
 			s.events.Drop(old)
 		}
 	}
 	return err
+}
+
+// loadRoutinesWhere reads the routines that a WHERE clause selects. The clause may be empty.
+func (s *Server) loadRoutinesWhere(where string) error {
+	return s.readSystemTable("proc", programs.SelectRoutines+where, func(row []values.Value) { s.routines.Put(programs.RoutineFromRow(row)) })
+}
+
+// loadEventsWhere is loadRoutinesWhere for events. It schedules them starting at the given time.
+func (s *Server) loadEventsWhere(where string, since time.Time) error {
+	return s.readSystemTable("event", programs.SelectEvents+where, func(row []values.Value) { s.events.Put(programs.EventFromRow(row), since) })
 }
 
 func (s *Server) reloadPrograms() error { return firstError(s.loadRoutines(), s.loadEvents()) }

@@ -17,9 +17,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/mdl"
 	"github.com/pandabeardb/panda/disk/sql/planner"
-	"github.com/pandabeardb/panda/disk/sql/programs"
 	"github.com/pandabeardb/panda/disk/sql/results"
-	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
 // A Purpose says what a Receiver is used for. The values are sent between nodes.
@@ -40,7 +38,7 @@ const (
 	deliverDefinition                       // store Definition
 	deliverChanges                          // apply Changes to the InnoDB tables
 	deliverSum                              // compute the checksum of Table
-	deliverLoad                             // the copy is complete: load the routines and events from their tables
+	deliverComplete                         // the copy is complete
 	deliverRest                             // apply MemoryLimits, Changes (MEMORY tables only), Counters and Events; may be repeated
 
 	deliverResume   // return the stored position; Position gives the series, and Connection identifies the slave thread
@@ -225,7 +223,7 @@ func (r *Receiver) receiveMove(d *Delivery, receipt *Receipt) (err error) {
 			return err
 		}
 		s.session.schema = ""
-		return firstError(s.loadProgramsOf(d.Database, time.Now()), s.dropDatabase(d.Database)) // dropDatabase drops only the programs that are loaded
+		return s.dropDatabase(d.Database)
 	case deliverDefinition:
 		return s.define(d.Database, d.Definition)
 	case deliverChanges:
@@ -239,29 +237,13 @@ func (r *Receiver) receiveMove(d *Delivery, receipt *Receipt) (err error) {
 			}
 			return err
 		})
-	case deliverLoad:
-		if err := s.loadProgramsOf(d.Database, time.Now()); err != nil {
-			return err
-		}
+	case deliverComplete:
 		return s.session.setArriving(d.Database, false)
 	case deliverRest:
 		receipt.Position, err = s.settledPosition(d.Term)
 		return firstError(err, s.receiveRest(d))
 	}
 	return errno.New(errno.UnknownComError)
-}
-
-// loadProgramsOf reads the routines and events of one database. The events are scheduled starting at the given time.
-func (r *replicator) loadProgramsOf(database string, since time.Time) error {
-	s := r.session.server
-	return r.session.locks.withCatalogLock(programsLock, func() error {
-		return errors.Join(s.loadEventsOf(database, since),
-			s.readSystemTable("proc", programs.SelectRoutines+whereDatabase(database), func(row []values.Value) { s.routines.Put(programs.RoutineFromRow(row)) }))
-	})
-}
-
-func (s *Server) loadEventsOf(database string, since time.Time) error {
-	return s.readSystemTable("event", programs.SelectEvents+whereDatabase(database), func(row []values.Value) { s.events.Put(programs.EventFromRow(row), since) })
 }
 
 func whereDatabase(name string) string { return fmt.Sprintf(" WHERE db = _utf8 x'%x'", name) }
@@ -328,7 +310,7 @@ func (r *replicator) replaceEvents(d *Delivery) error {
 			for _, row := range d.Events {
 				err = errors.Join(err, s.StoreEvent(row))
 			}
-			return errors.Join(err, s.loadEventsOf(d.Database, d.EventsHeld.Add(-time.Second))) // the scheduler may have been late
+			return errors.Join(err, s.loadEventsWhere(whereDatabase(d.Database), d.EventsHeld.Add(-time.Second))) // the scheduler may have been late
 		})
 	})
 }
