@@ -69,32 +69,31 @@ func (l watchedLink) Send(d *sql.Delivery) (*sql.Receipt, error) {
 	return l.Link.Send(d)
 }
 
-// move makes one attempt, and calls `fault` before the delivery with the given number. It reports whether it did.
-func (s *twoShards) move(number int, fault func() error) (caused bool, err error) {
+// move makes one attempt, and calls `fault` before the delivery with the given number.
+func (s *twoShards) move(number int, fault func() error) error {
 	s.before = func() error {
 		if number--; number != 0 {
 			return nil
 		}
-		caused = true
 		return fault()
 	}
-	err = s.home.leader().WithMover(context.Background(), func(ctx context.Context, _ *sql.Server, m *sql.Mover) error {
+	return s.home.leader().WithMover(context.Background(), func(ctx context.Context, _ *sql.Server, m *sql.Mover) error {
 		if err := m.Update(func(all *sql.Moves) { all.States["d"] = sql.MoveWaiting }); err != nil {
 			return err
 		}
 		return m.Move(ctx, "d")
 	})
-	return caused, err
 }
 
-// The target changes its leader at each point of a move. Objects that are dropped before the next attempt must not
+// The target changes its leader at each definition of a move. Objects that are dropped before the next attempt must not
 // survive on any replica, and least of all on the former leader.
 func TestRepeatedMoveLeavesNothingOfTheFirstAttempt(t *testing.T) {
 	const objects = `CREATE DATABASE d; USE d; SET NAMES utf8
-CREATE PROCEDURE kept() DO 1; CREATE PROCEDURE größe() DO 1; CREATE FUNCTION größe() RETURNS INT NO SQL RETURN 1
-CREATE EVENT kept ON SCHEDULE EVERY 1 DAY STARTS NOW() + INTERVAL 1 DAY DO DO 1
+CREATE PROCEDURE Übrig() DO 1; CREATE PROCEDURE größe() DO 1; CREATE FUNCTION größe() RETURNS INT NO SQL RETURN 1
+CREATE EVENT Übrig ON SCHEDULE EVERY 1 DAY STARTS NOW() + INTERVAL 1 DAY DO DO 1
 CREATE EVENT später ON SCHEDULE EVERY 1 DAY STARTS NOW() + INTERVAL 1 DAY DO DO 1
 CREATE TABLE t (n INT); INSERT t VALUES (1); CREATE TRIGGER g BEFORE INSERT ON t FOR EACH ROW DO 1; CREATE VIEW v AS SELECT * FROM t`
+	const definitions = 9 // the database and its objects
 	const drops = "USE d; SET NAMES utf8; DROP PROCEDURE größe; DROP FUNCTION größe; DROP EVENT später; DROP TRIGGER g; DROP VIEW v"
 	for name, fault := range map[string]func(c *cluster) error{
 		"transfer": func(c *cluster) error {
@@ -106,29 +105,24 @@ CREATE TABLE t (n INT); INSERT t VALUES (1); CREATE TRIGGER g BEFORE INSERT ON t
 			return nil
 		},
 	} {
-		for number, interrupted := 1, true; interrupted; number++ {
-			interrupted = false
+		for number := 2; number <= 1+definitions; number++ { // the first delivery only clears the target
 			t.Run(fmt.Sprint(name, " ", number), func(t *testing.T) {
 				simulateTwoShards(t, func(s *twoShards) {
 					c := s.target
 					s.home.runScript(s.home.connect(s.home.leader(), false), objects)
 					old := c.leader()
-					caused, err := s.move(number, func() error { return fault(c) })
-					if interrupted = caused; err == nil {
-						return
-					} else if !errors.Is(err, sql.ErrLinkLost) {
-						c.check(err)
+					if err := s.move(number, func() error { return fault(c) }); !errors.Is(err, sql.ErrLinkLost) {
+						c.t.Fatalf("the first attempt was not interrupted: %v", err)
 					}
 					s.home.run(drops)
 					c.leader()
 					c.isolate(old, false)
-					_, err = s.move(0, nil)
-					c.check(err)
+					c.check(s.move(0, nil))
 					s.moved.Store(true)
-					c.wantEverywhere("SELECT name FROM mysql.proc UNION ALL SELECT name FROM mysql.event", "kept\nkept")
+					c.wantEverywhere("SET NAMES utf8; SELECT name FROM mysql.proc UNION ALL SELECT name FROM mysql.event", "Übrig\nÜbrig")
 					c.wantEverywhere("SELECT n FROM d.t", "1")
 					c.wantEqual()
-					c.run("CALL d.kept(); ALTER EVENT d.kept DISABLE")
+					c.run("SET NAMES utf8; CALL d.Übrig(); ALTER EVENT d.Übrig DISABLE")
 				})
 			})
 		}

@@ -214,7 +214,8 @@ func TestProgramsStoredAsRowsAreDroppedEverywhere(t *testing.T) {
 		c.run(`CREATE DATABASE d; CREATE PROCEDURE d.p() DO 1; CREATE EVENT d.e ON SCHEDULE EVERY 1 DAY STARTS NOW() + INTERVAL 1 DAY DO DO 1;
 			CREATE DATABASE dump; CREATE TABLE dump.proc SELECT * FROM mysql.proc; CREATE TABLE dump.event SELECT * FROM mysql.event; DROP DATABASE d`)
 		const restore = "INSERT mysql.proc SELECT * FROM dump.proc; INSERT mysql.event SELECT * FROM dump.event"
-		for _, script := range []string{restore, "LOCK TABLES mysql.proc WRITE, mysql.event WRITE, dump.proc WRITE, dump.event WRITE; " + restore} {
+		const lock = "LOCK TABLES mysql.proc WRITE, mysql.event WRITE, dump.proc WRITE, dump.event WRITE; "
+		for _, script := range []string{restore, lock + restore} {
 			c.connect(c.leader(), false).run("CREATE DATABASE d; " + script)
 			c.transfer(c.followers()[0]) // this ends the session, and with it any locks
 			c.wantEverywhere("SELECT (SELECT COUNT(*) FROM information_schema.routines), (SELECT COUNT(*) FROM information_schema.events)", "1 1")
@@ -222,5 +223,16 @@ func TestProgramsStoredAsRowsAreDroppedEverywhere(t *testing.T) {
 			c.wantEverywhere("SELECT name FROM mysql.proc UNION ALL SELECT name FROM mysql.event", "")
 			c.wantEqual()
 		}
+		if c.hasOlderNode.Load() { // followers then run the statement's text
+			return
+		}
+
+		// The leader has not loaded these rows yet, so DROP DATABASE must leave them on the followers too.
+		k := c.connect(c.leader(), false)
+		k.run("CREATE DATABASE d; " + lock + restore)
+		c.run("DROP DATABASE d")
+		k.run("UNLOCK TABLES")
+		c.wantEverywhere("SELECT name FROM mysql.proc UNION ALL SELECT name FROM mysql.event", "p\ne")
+		c.wantEqual()
 	})
 }

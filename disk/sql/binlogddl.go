@@ -314,16 +314,8 @@ func (l *sessionLog) describeDropSchema(d *loggedDDL, name string) {
 // announceFirstProgram adds the event or routine that dropPrograms drops first to the intent. In a database without tables,
 // nothing else tells recovery that DROP DATABASE has begun.
 func (l *sessionLog) announceFirstProgram(schema string) error {
-	s := l.session.server
-	for _, e := range s.events.List() {
-		if e.Schema == schema {
-			return l.announce(binlog.ObjectState{Kind: objectEvent, Schema: schema, Name: e.Name})
-		}
-	}
-	for _, r := range s.routines.List() {
-		if r.Schema == schema {
-			return l.announce(binlog.ObjectState{Kind: programs.KindOf(r.Function), Schema: schema, Name: r.Name})
-		}
+	if all := l.session.server.programsOf(schema); len(all) > 0 {
+		return l.announce(all[0])
 	}
 	return nil
 }

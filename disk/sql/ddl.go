@@ -214,7 +214,8 @@ func (s schemaChange) dropSchema(q *ast.DropSchema, out Output) error {
 		return notEmpty
 	}
 	err = s.withProgramsOf(q.Name, func() error {
-		if err := s.noteStep(definitionStep{Action: stepDropPrograms, Schema: q.Name}, s.dropPrograms(q.Name)); err != nil {
+		all := s.server.programsOf(q.Name)
+		if err := s.noteStep(definitionStep{Action: stepDropPrograms, Schema: q.Name, Programs: all}, s.dropPrograms(all)); err != nil {
 			return err
 		}
 		err := s.noteStep(definitionStep{Action: stepDropSchema, Schema: q.Name}, s.server.tables.Dir.DropSchema(q.Name))

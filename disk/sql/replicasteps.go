@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/binlog"
 	"github.com/pandabeardb/panda/disk/binlog/replicated"
 	"github.com/pandabeardb/panda/disk/datadir"
 	"github.com/pandabeardb/panda/disk/frm"
@@ -61,6 +62,10 @@ type definitionStep struct {
 	Copy     *copySettings `json:",omitempty"`
 	Sum      string        `json:",omitempty"` // checksum of the rows in the leader's copy
 	Prepared uint64        `json:",omitempty"` // the ID under which followers were asked to do the work in advance
+
+	// Programs lists what the leader has dropped. A follower may know more programs, because it loads rows that a client
+	// writes to mysql.proc or mysql.event at once, while the leader waits until that client has released its locks.
+	Programs []binlog.ObjectState `json:",omitempty"`
 }
 
 // copySettings are all the settings that determine how ALTER TABLE converts the old rows. They are logged instead of
@@ -233,7 +238,7 @@ func (f *follower) applyStep(step *definitionStep) error {
 		}
 		return err
 	case stepDropPrograms:
-		return f.session.schemaChange().withProgramsOf(schema, func() error { return f.session.schemaChange().dropPrograms(schema) })
+		return f.session.schemaChange().withProgramsOf(schema, func() error { return f.session.schemaChange().dropPrograms(step.Programs) })
 	case stepDropSchema:
 		return f.dropEmptiedSchema(schema)
 	case stepCreate:

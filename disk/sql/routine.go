@@ -3,8 +3,8 @@ package sql
 import (
 	"errors"
 	"math"
-	"slices"
 
+	"github.com/pandabeardb/panda/disk/binlog"
 	"github.com/pandabeardb/panda/disk/sql/accounts"
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/ddl"
@@ -101,8 +101,7 @@ func (s schemaChange) lockRoutineGrants() error {
 
 // lockProgramsOf locks the tables of the stored programs if a database has any.
 func (s schemaChange) lockProgramsOf(schema string) error {
-	if !slices.ContainsFunc(s.server.events.List(), func(d *programs.EventDefinition) bool { return d.Schema == schema }) &&
-		!slices.ContainsFunc(s.server.routines.List(), func(r *programs.Routine) bool { return r.Schema == schema }) {
+	if len(s.server.programsOf(schema)) == 0 {
 		return nil
 	}
 	return s.locks.holdCatalogs(programsLock)
@@ -172,21 +171,34 @@ func (s schemaChange) newProgramAttributes() programs.Attributes {
 	}
 }
 
-// dropPrograms drops the routines and events of a database that is being dropped.
-func (s schemaChange) dropPrograms(schema string) (err error) {
-	for _, d := range s.server.events.List() {
-		if d.Schema == schema {
-			err = errors.Join(err, s.server.events.DropEvent(s.server, d))
+// programsOf lists the events and routines of a database.
+func (s *Server) programsOf(schema string) (all []binlog.ObjectState) {
+	for _, e := range s.events.List() {
+		if e.Schema == schema {
+			all = append(all, binlog.ObjectState{Kind: objectEvent, Schema: schema, Name: e.Name})
 		}
 	}
-	for _, r := range s.server.routines.List() {
-		if r.Schema != schema {
-			continue
+	for _, r := range s.routines.List() {
+		if r.Schema == schema {
+			all = append(all, binlog.ObjectState{Kind: programs.KindOf(r.Function), Schema: schema, Name: r.Name})
 		}
-		if failed := s.server.deleteRoutine(r); failed != nil {
-			return errors.Join(err, failed)
+	}
+	return all
+}
+
+// dropPrograms drops the listed programs of a database that is being dropped. It skips those that do not exist.
+func (s schemaChange) dropPrograms(all []binlog.ObjectState) (err error) {
+	for _, o := range all {
+		if o.Kind == objectEvent {
+			if d := s.server.events.Get(o.Schema, o.Name); d != nil {
+				err = errors.Join(err, s.server.events.DropEvent(s.server, d))
+			}
+		} else if r := s.server.routines.Get(o.Schema, o.Name, o.Kind == programs.KindOf(true)); r != nil {
+			if failed := s.server.deleteRoutine(r); failed != nil {
+				return errors.Join(err, failed)
+			}
+			s.server.routines.Drop(r)
 		}
-		s.server.routines.Drop(r)
 	}
 	if r := s.server.replica; r != nil && err == nil { // once the database is gone, repeating its DROP no longer removes them
 		err = r.dir.SyncSystemTables()
