@@ -119,7 +119,7 @@ var shrunkRules = []rule{
 	{"MySQL leaves a cursor open if an EXIT handler ends its block", func(f *finding) bool {
 		return f.refusedWith(1325, ``) && f.earlier(`EXIT HANDLER .* CURSOR FOR `)
 	}},
-	{"trailing zeros differ in a conditional expression whose DECIMAL branches differ in scale", differsInTrailingZeros},
+	{"trailing zeros differ if a condition chooses between DECIMAL scales, or a subquery gives the scale of ROUND or TRUNCATE", differsInTrailingZeros},
 	{"5.7 lets an UPDATE join a view whose subquery reads the target; panda refuses that, like 5.5.9", func(f *finding) bool {
 		return f.reference.name == "5.7" && f.got.code == 1443 && f.earlier(`^CREATE .*VIEW .*\(SELECT `)
 	}},
