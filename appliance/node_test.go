@@ -70,9 +70,15 @@ func dial(t *testing.T, a net.Addr) net.Conn {
 // exchange sends text, and checks that the reply equals `want`.
 func exchange(t *testing.T, c net.Conn, text, want string) {
 	t.Helper()
-	c.SetDeadline(time.Now().Add(patience))
-	if _, err := io.WriteString(c, text); err != nil {
-		t.Fatal(err)
+	for rest := text; ; { // a long request may exceed `patience` as long as the server keeps reading it
+		c.SetDeadline(time.Now().Add(patience))
+		n, err := io.WriteString(c, rest)
+		if err == nil {
+			break
+		}
+		if rest = rest[n:]; n == 0 || !errors.Is(err, os.ErrDeadlineExceeded) {
+			t.Fatalf("%d of %d bytes were not sent: %v", len(rest), len(text), err)
+		}
 	}
 	got := make([]byte, len(want))
 	n, err := io.ReadFull(patientReader{c}, got)
