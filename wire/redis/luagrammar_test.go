@@ -274,7 +274,11 @@ func (g *luaGrammar) directive() string {
 	if verb == "s" || verb == "q" {
 		value = g.expand('s')
 	}
-	return `string.format("<%` + g.pick("", "", "-", "+", " ", "0", "#", "-0", "+0") + g.pick("", "", "3", "12") + g.pick("", "", ".", ".2", ".14") + verb + `>%%", ` + value + ")"
+	flags := g.pick("", "", "-", "+", " ", "0", "#", "-0", "+0")
+	if flags == "#" && (verb == "g" || verb == "G") {
+		flags = "" // glibc drops digits that the C standard requires: it formats 99.9 with %#.2g as 1.e+02
+	}
+	return `string.format("<%` + flags + g.pick("", "", "3", "12") + g.pick("", "", ".", ".2", ".14") + verb + `>%%", ` + value + ")"
 }
 
 // function returns a function with a parameter for each letter of a signature; "." means "...".
