@@ -213,20 +213,27 @@ func TestRedisAfterKill(t *testing.T) {
 	}
 }
 
-// TestSwappedDatabasesAreKept checks that SWAPDB survives a restart.
+// TestSwappedDatabasesAreKept checks that SWAPDB survives a restart, as does a second one that undoes it.
 func TestSwappedDatabasesAreKept(t *testing.T) {
 	for _, mode := range []string{"log", "snapshot"} {
 		folder, address := filepath.Join(t.TempDir(), "data"), ports.Address(t)
-		for round := range 3 {
+		for round := range 5 {
 			n := startKept(t, folder, silent, "persist.mode", mode, "redis.listen", address)
 			c, err := net.Dial("tcp", address)
 			if err != nil {
 				t.Fatal(err)
 			}
-			if round == 0 {
+			switch round {
+			case 0:
 				exchange(t, c, "SET key one\r\nSWAPDB 0 1\r\n", "+OK\r\n+OK\r\n")
+			case 3:
+				exchange(t, c, "SWAPDB 0 1\r\n", "+OK\r\n")
 			}
-			exchange(t, c, "GET key\r\nSELECT 1\r\nGET key\r\n", "$-1\r\n+OK\r\n$3\r\none\r\n")
+			want := "$-1\r\n+OK\r\n$3\r\none\r\n"
+			if round >= 3 {
+				want = "$3\r\none\r\n+OK\r\n$-1\r\n"
+			}
+			exchange(t, c, "GET key\r\nSELECT 1\r\nGET key\r\n", want)
 			c.Close()
 			stop(t, n)
 		}

@@ -61,6 +61,31 @@ func TestArchiveRestoresWholeKeyspace(t *testing.T) {
 	panda(t, 64, "restore", at("archive"), "--data", at("refused"))
 }
 
+// The store deletes its mapping of the databases when a swap restores the default one. The archive must record that too.
+func TestArchiveRestoresASwapThatWasUndone(t *testing.T) {
+	testenv.LongOnly(t)
+	t.Parallel()
+	root := t.TempDir()
+	at := func(name string) string { return filepath.Join(root, name) }
+	n := startNode(t, "--data", at("data"), "--archive", at("archive"))
+	r := n.dialRedis()
+	n.awaitArchived(time.Now())
+	r.Pipeline([]string{"SET", "key", "zero"}, []string{"SWAPDB", "0", "1"}, []string{"SET", "key", "one"})
+	swapped := n.nextSecond()
+	r.Call("SWAPDB", "0", "1")
+	n.awaitArchived(time.Now())
+	n.stop()
+
+	for until, want := range map[string]string{swapped: "[$3 one +OK $4 zero ]", "end": "[$4 zero +OK $3 one ]"} {
+		data := filepath.Join(t.TempDir(), "data")
+		panda(t, 0, "restore", at("archive"), "--data", data, "--until", until)
+		replies := startNode(t, "--data", data).dialRedis().Pipeline([]string{"GET", "key"}, []string{"SELECT", "1"}, []string{"GET", "key"})
+		if got := strings.Join(strings.Fields(fmt.Sprintf("%s", replies)), " "); got != want {
+			t.Errorf("until %s: got %s, want %s", until, got, want)
+		}
+	}
+}
+
 func TestArchiveReportsFailuresAndDamage(t *testing.T) {
 	testenv.LongOnly(t)
 	t.Parallel()

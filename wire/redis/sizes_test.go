@@ -44,7 +44,7 @@ func TestSizesNearLimits(t *testing.T) {
 			stream, queue := source.server.env.Effects, effects.NewQueue(64<<20, nil)
 			stream.Follow(queue)
 			c, copied, store := source.dial(), target.dial(), target.server.env.Store
-			// LoadDatabases is meant for a new store, and keeps the old mapping if swaps have restored the default one.
+			// This swap keeps the mapping from returning to the default, which LoadDatabases recognizes only in a new store.
 			c.must("swapdb", "2", "3")
 			for i := range testenv.Scale(40, 400) {
 				seed := first + uint64(i)

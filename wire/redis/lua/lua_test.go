@@ -69,6 +69,13 @@ func TestPrograms(t *testing.T) {
 	}
 }
 
+// This case is not in testdata, because Lua 5.1 with glibc gives 1.e+02.
+func TestFormatKeepsZerosAfterRounding(t *testing.T) {
+	if got, _ := run(NewState(Config{}), `return ("%#.2g"):format(99.9)`); got != "1.0e+02" {
+		t.Errorf("got %s", got)
+	}
+}
+
 func TestLimits(t *testing.T) {
 	s := NewState(Config{MemoryLimit: func() int { return 0 }})
 	for _, c := range [][2]string{
