@@ -5,7 +5,6 @@ package container
 import (
 	"bufio"
 	"cmp"
-	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -297,7 +296,13 @@ func (c *container) talk(port int, request string, lines int) string {
 
 // sql returns the values of all results joined by spaces, or the error.
 func (c *container) sql(user, password string, statements ...string) string {
-	conn, err := client.Dial(context.Background(), "tcp", c.ip()+":3306", user, password, "")
+	socket, err := net.DialTimeout("tcp", c.ip()+":3306", 10*time.Second)
+	if err != nil {
+		return err.Error()
+	}
+	// At its first login, the server generates an RSA key, which can take many seconds on a busy machine.
+	const utf8mb4 = 45
+	conn, err := client.Login(socket, user, password, "", utf8mb4, time.Minute)
 	if err != nil {
 		return err.Error()
 	}
