@@ -178,3 +178,52 @@ func TestFlushOfADatabaseWithinASnapshot(t *testing.T) {
 		t.Errorf("the snapshot maps the databases to %v, want %v", got, want)
 	}
 }
+
+// Swaps interrupt every scan, and the last one restores the default mapping, for which the store has no item.
+func TestSwapBackWithinTheLastScan(t *testing.T) {
+	const keys = 30_000
+	disk := diotest.New()
+	r := open(t, testConfig(disk, ModeSnapshot, FsyncNo))
+	defer r.close()
+	r.endSnapshots()
+	locked := func(f func(x *slab.Held)) {
+		var x slab.Held
+		r.store.Handle(0).LockEvery(&x)
+		defer x.Unlock()
+		f(&x)
+	}
+	swap := func(x *slab.Held) {
+		if err := x.SwapDatabases(0, 1, testNowMS); err != nil {
+			t.Fatal(err)
+		}
+	}
+	locked(func(x *slab.Held) {
+		for i := range keys {
+			r.put(x, 0, fmt.Sprint(i), i)
+		}
+	})
+	if scansMax%2 == 1 {
+		locked(swap)
+	}
+	swaps, swappedAt := 0, int64(0)
+	err := r.k.take(func(time.Duration) bool {
+		done := r.k.snapshots.doneItems.Load()
+		if done < swappedAt { // the next scan has begun
+			swappedAt = 0
+		}
+		if swappedAt == 0 && done > keys*4/5 { // the scan has passed the mapping
+			swaps, swappedAt = swaps+1, done
+			locked(swap)
+		}
+		return true
+	})
+	if err != nil || swaps != scansMax {
+		t.Fatalf("%v after %d swaps", err, swaps)
+	}
+	again := open(t, testConfig(crashed(t, r, disk), ModeSnapshot, FsyncNo))
+	defer again.close()
+	again.store.LoadDatabases()
+	if got := again.store.Databases(); len(got) > 0 {
+		t.Errorf("the snapshot maps the databases to %v, want the default", got)
+	}
+}

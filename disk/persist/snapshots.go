@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -292,9 +291,12 @@ func (k *Keyspace) tryTake(rest func(time.Duration) bool, failsOnSwap bool) erro
 	if err != nil {
 		return fullError(err)
 	}
-	walk := walk{k: k, w: w, out: w, batch: k.stream.NewBatch(), cursor: slab.Cursor{Whole: true}}
-	walk.flushes, walk.databases = k.store.Flushes(), k.store.Databases()
+	walk := walk{k: k, w: w, out: w, batch: k.stream.NewBatch(), cursor: slab.Cursor{Whole: k.logs()}}
+	walk.flushes = k.store.Flushes()
 	err = walk.run(rest)
+	if err == nil && !walk.cursor.Whole {
+		walk.addDatabases() // before the check, which must see every swap that this mapping includes
+	}
 	if err == nil && failsOnSwap && k.store.Swaps() != swaps {
 		walk.batch.Clear()
 		return cmp.Or(w.Abandon(), errSwapped)
@@ -379,8 +381,7 @@ type walk struct {
 	bytes  int64
 	cursor slab.Cursor
 
-	flushes   uint32   // the store's flush count at the start
-	databases []uint16 // its mapping of databases at the start
+	flushes uint32 // the store's flush count at the start
 
 	tiered      []tiered // items whose values are in the tier
 	tieredBytes int
@@ -469,12 +470,14 @@ func (w *walk) addStates() {
 	}
 }
 
-// addDatabases collects the mapping of the databases again, if it has changed during the scan and no log records that.
-// With the earlier mapping, an emptied database would keep a part of its old keys, and its new keys would be unreachable.
+// addDatabases collects the mapping of the databases, which the scan skips if no log records later changes. With an
+// earlier mapping, an emptied database would keep a part of its old keys, and its new keys would be unreachable. The
+// default mapping has no item, so it could not replace an earlier one.
 func (w *walk) addDatabases() {
-	if store := w.k.store; !w.k.logs() && !slices.Equal(store.Databases(), w.databases) {
-		store.Handle(0).LookDatabases(func(it slab.Item) { w.bytes += int64(w.batch.Add(it)) })
-	}
+	w.k.store.Handle(0).LookDatabases(func(it slab.Item) {
+		w.bytes += int64(w.batch.Add(it))
+		w.items++
+	})
 }
 
 // finish makes the snapshot durable, waits until every effect that the scan may have seen is durable in the log, and
@@ -484,7 +487,6 @@ func (w *walk) finish() error {
 	if w.unread > 0 {
 		k.note(fmt.Sprintf("%d values could not be read from flash and are missing from the snapshot", w.unread), w.firstUnread)
 	}
-	w.addDatabases()
 	w.addStates()
 	if err := w.write(); err != nil {
 		return err
