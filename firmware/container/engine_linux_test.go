@@ -300,8 +300,8 @@ func (c *container) sql(user, password string, statements ...string) string {
 	if err != nil {
 		return err.Error()
 	}
-	// At its first login, the server generates an RSA key, which can take many seconds on a busy machine.
 	const utf8mb4 = 45
+	// At its first login, the server generates an RSA key, which can take many seconds on a busy machine.
 	conn, err := client.Login(socket, user, password, "", utf8mb4, time.Minute)
 	if err != nil {
 		return err.Error()

@@ -30,6 +30,7 @@ type engine struct {
 	settings    Settings
 	run         func(s *session, text string, out results.Output) error
 	patience    time.Duration // the timeout for logins
+	sha2        bool          // the default plugin is caching_sha2_password
 	traffic     func()        // called after each command, if not nil
 
 	overwritten atomic.Bool // the text of a query has changed while it ran
@@ -47,7 +48,7 @@ func newEngine() *engine {
 }
 
 func (e *engine) Greet(string, string, int) (Greeting, error) {
-	return Greeting{ID: 7, Version: "5.5.9", Collation: 8, Timeout: e.patience}, nil
+	return Greeting{ID: 7, Version: "5.5.9", Collation: 8, Timeout: e.patience, SHA2: e.sha2}, nil
 }
 
 func (e *engine) Login(user, _, _ string) *accounts.Login {

@@ -3,6 +3,7 @@ package mysql
 import (
 	"bytes"
 	"context"
+	"crypto/rsa"
 	"database/sql/driver"
 	"encoding/binary"
 	"errors"
@@ -12,6 +13,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -412,6 +414,43 @@ func TestSlowServerDoesNotEndALogin(t *testing.T) {
 	e.patience = 2 * time.Second
 	e.beforeLogin = func() { <-time.After(2 * e.patience) } // the timeout is checked once per second
 	mustConnect(t, serve(t, e), "")
+}
+
+// This test is not parallel, because it replaces exchangeKey.
+func TestSlowKeyGenerationDoesNotEndALogin(t *testing.T) {
+	testenv.LongOnly(t)
+	e := newEngine()
+	e.patience, e.sha2 = 2*time.Second, true
+	e.logins["app"] = &accounts.Login{User: "app", Host: "%", Plugin: accounts.SHA2Plugin, Password: accounts.SHA2Hash([]byte("secret"))}
+	generate, calls := exchangeKey, atomic.Int32{}
+	t.Cleanup(func() { exchangeKey = generate })
+	exchangeKey = func() (*rsa.PrivateKey, error) {
+		calls.Add(1)
+		<-time.After(2 * e.patience) // the timeout is checked once per second
+		return generate()
+	}
+	l, err := net.Listen("tcp", "127.0.0.1:0") // a Unix socket needs no key
+	if err != nil {
+		t.Fatal(err)
+	}
+	s := NewServer(Config{Engine: e})
+	if err := s.Listen(l); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(s.Close)
+	config, err := client.ParseDSN("app:secret@tcp(" + l.Addr().String() + ")/")
+	if err != nil {
+		t.Fatal(err)
+	}
+	connector, err := client.NewConnector(config)
+	if err != nil {
+		t.Fatal(err)
+	}
+	c, err := connector.Connect(t.Context())
+	if err != nil || calls.Load() != 1 {
+		t.Fatalf("%v after %d requests for the key", err, calls.Load())
+	}
+	c.Close()
 }
 
 // TestLongDataIsNotBufferedWhileTheSessionIsBusy delays the session after the first COM_STMT_SEND_LONG_DATA.

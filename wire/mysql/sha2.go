@@ -108,7 +108,9 @@ func (c *conn) askPassword() ([]byte, error) {
 	if err != nil || !wantsKey && c.isSecure() {
 		return bytes.TrimSuffix(reply, []byte{0}), err
 	}
+	c.stream.LoginTimeout(0) // generating the key can take seconds on a busy machine, and only the client's time counts
 	key, err := exchangeKey()
+	c.stream.LoginTimeout(c.greeting.Timeout)
 	if err != nil {
 		return nil, err
 	}
