@@ -211,7 +211,7 @@ func TestSwapBackWithinTheLastScan(t *testing.T) {
 		if done < swappedAt { // the next scan has begun
 			swappedAt = 0
 		}
-		if swappedAt == 0 && done > keys*4/5 { // the scan has passed the mapping
+		if swappedAt == 0 && done > keys/2 {
 			swaps, swappedAt = swaps+1, done
 			locked(swap)
 		}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -235,5 +236,45 @@ func TestInterruptedSalvageIsNoticed(t *testing.T) {
 				r.close()
 			}
 		}
+	}
+}
+
+// Without the mapping of the databases, the intact keys would have the wrong database number.
+func TestSalvageOfATruncatedSnapshotKeepsTheMapping(t *testing.T) {
+	const keys = 50_000
+	disk := diotest.New()
+	c := testConfig(disk, ModeSnapshot, FsyncNo)
+	r := open(t, c)
+	var x slab.Held
+	r.store.Handle(0).LockEvery(&x)
+	for i := range keys {
+		r.put(&x, 1, fmt.Sprint(i), i)
+	}
+	err := x.SwapDatabases(1, 2, testNowMS)
+	x.Unlock()
+	if err != nil {
+		t.Fatal(err)
+	}
+	want := r.store.Databases()
+	r.close()
+
+	name, _, _, err := snapshot.Newest(disk, ".")
+	if err != nil {
+		t.Fatal(err)
+	}
+	f, err := disk.Open(name, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	size, _ := f.Size()
+	if err := errors.Join(f.Truncate(size/2), f.Sync(), f.Close()); err != nil {
+		t.Fatal(err)
+	}
+	c.Salvage = func(error) {}
+	r = open(t, c)
+	defer r.close()
+	r.store.LoadDatabases()
+	if n, got := r.store.Handle(0).Count(2), r.store.Databases(); n == 0 || n == keys || !slices.Equal(got, want) {
+		t.Errorf("%d of %d keys with the mapping %v, want some with %v", n, keys, got, want)
 	}
 }

@@ -1,6 +1,7 @@
 package persist
 
 import (
+	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
@@ -293,8 +294,11 @@ func (k *Keyspace) tryTake(rest func(time.Duration) bool, failsOnSwap bool) erro
 	}
 	walk := walk{k: k, w: w, out: w, batch: k.stream.NewBatch(), cursor: slab.Cursor{Whole: k.logs()}}
 	walk.flushes = k.store.Flushes()
+	if !k.logs() {
+		walk.addDatabases() // first, so that a salvage of a truncated file finds it
+	}
 	err = walk.run(rest)
-	if err == nil && !walk.cursor.Whole {
+	if err == nil && !k.logs() {
 		walk.addDatabases() // before the check, which must see every swap that this mapping includes
 	}
 	if err == nil && failsOnSwap && k.store.Swaps() != swaps {
@@ -381,7 +385,8 @@ type walk struct {
 	bytes  int64
 	cursor slab.Cursor
 
-	flushes uint32 // the store's flush count at the start
+	flushes uint32        // the store's flush count at the start
+	unmap   record.Record // deletes the mapping that addDatabases has collected; its key is nil if there is none
 
 	tiered      []tiered // items whose values are in the tier
 	tieredBytes int
@@ -470,14 +475,27 @@ func (w *walk) addStates() {
 	}
 }
 
-// addDatabases collects the mapping of the databases, which the scan skips if no log records later changes. With an
-// earlier mapping, an emptied database would keep a part of its old keys, and its new keys would be unreachable. The
-// default mapping has no item, so it could not replace an earlier one.
+// addDatabases collects the mapping of the databases, unless it is the one that the previous call collected. Without a
+// log, a snapshot must end with the current mapping. Otherwise an emptied database would keep a part of its old keys, and
+// its new keys would be unreachable.
 func (w *walk) addDatabases() {
+	found := false
 	w.k.store.Handle(0).LookDatabases(func(it slab.Item) {
+		found = true
+		stamp := it.Stamp() + slab.Slots // the next sequence of its slot
+		if stamp == w.unmap.Stamp {
+			return
+		}
+		if w.unmap.Key == nil {
+			w.items++
+		}
 		w.bytes += int64(w.batch.Add(it))
-		w.items++
+		effects.Describe(&w.unmap, slab.KindDelete, stamp, it)
+		w.unmap.Key = bytes.Clone(w.unmap.Key)
 	})
+	if !found && w.unmap.Key != nil { // the default mapping has no item
+		w.bytes += int64(w.batch.Put(&w.unmap))
+	}
 }
 
 // finish makes the snapshot durable, waits until every effect that the scan may have seen is durable in the log, and
