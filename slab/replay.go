@@ -11,7 +11,7 @@ import (
 )
 
 // Restore and RestoreFlush replay snapshots and logs. They apply the changes with their original stamps, and produce no
-// effects. The snapshot's items come first, in any order. The effects since the start of the snapshot follow, in
+// effects. The snapshot's records come first, in file order. The effects since the start of the snapshot follow, in
 // sequence order within each slot. A change that is not newer than the key's item is ignored, so the snapshot may
 // already include some effects, and effects may be repeated. Each shard is restored by a single goroutine.
 

@@ -136,8 +136,15 @@ func TestSwapWithinASnapshot(t *testing.T) {
 	}
 }
 
-// A client empties database 1 and refills it when the scan has passed the mapping of the databases.
+// A client empties database 1 and refills it during the scan.
 func TestFlushOfADatabaseWithinASnapshot(t *testing.T) {
+	t.Run("the first mapping", func(t *testing.T) { flushWithinASnapshot(t, 1) })
+	t.Run("a later mapping", func(t *testing.T) { flushWithinASnapshot(t, 2) })
+}
+
+// flushWithinASnapshot refills database 1 the given number of times before the snapshot. The first time, it is already empty
+// and keeps its internal number.
+func flushWithinASnapshot(t *testing.T, refills int) {
 	const keys = 30_000
 	disk := diotest.New()
 	r := open(t, testConfig(disk, ModeSnapshot, FsyncNo))
@@ -159,17 +166,19 @@ func TestFlushOfADatabaseWithinASnapshot(t *testing.T) {
 			r.put(&x, db, fmt.Sprint(prefix, i), i)
 		}
 	}
-	refill("old")
+	for range refills {
+		refill("old")
+	}
 	flushed := false
 	err := r.k.take(func(time.Duration) bool {
-		if !flushed && r.k.snapshots.doneItems.Load() > keys*4/5 {
+		if !flushed && r.k.snapshots.doneItems.Load() > keys/2 {
 			flushed = true
 			refill("new")
 		}
 		return true
 	})
-	if err != nil {
-		t.Fatal(err)
+	if err != nil || !flushed {
+		t.Fatalf("%v, flushed %v", err, flushed)
 	}
 	again := open(t, testConfig(crashed(t, r, disk), ModeSnapshot, FsyncNo))
 	defer again.close()

@@ -63,7 +63,7 @@ type player struct {
 // The type `played` is a batch of records to apply.
 type played struct {
 	records []byte
-	sorted  bool // if true, the player has to sort the records; if false, each key occurs once and the records are in shard order
+	sorted  bool // if true, the player has to sort the records; if false, it applies them in their order, which is mostly by shard
 }
 
 // place is a record's offset and its sort key, which is the slot followed by the sequence.
@@ -105,7 +105,7 @@ func (p *Players) End() {
 
 // Play applies complete records and waits until they are done. If the records are effects, pass true for `sorted`. Play
 // then sorts them by sequence within each slot, so the records must form whole groups. Pass false for the records of a
-// snapshot, in which each key occurs once. The errors are ErrForeign and those of package slab.
+// snapshot, which are applied in their order. The errors are ErrForeign and those of package slab.
 func (p *Players) Play(records []byte, sorted bool) error {
 	p.clear()
 	for at := 0; at < len(records); {
