@@ -11,6 +11,7 @@ import (
 	"math/big"
 	"net"
 	"path/filepath"
+	"runtime"
 	"syscall"
 	"testing"
 	"time"
@@ -230,6 +231,44 @@ func TestTLS(t *testing.T) {
 	long := bytes.Repeat([]byte("abcde"), 20000)
 	go secret.Write(long)
 	expect(t, secret, string(bytes.ToUpper(long)))
+}
+
+// A connection must not keep the input that it has served. The test is not parallel, because it measures the heap.
+func TestServedInputIsFreed(t *testing.T) {
+	const request, requests = 64 << 10, 1024
+	config := &tls.Config{Certificates: []tls.Certificate{certificate(t)}}
+	liveHeap := func() int {
+		runtime.GC()
+		runtime.GC() // the second cycle empties the pools
+		var m runtime.MemStats
+		runtime.ReadMemStats(&m)
+		return int(m.HeapAlloc)
+	}
+	for _, encrypted := range []bool{false, true} {
+		c, _ := dial(t, func(c *Conn) error {
+			if encrypted && c.TLS() == nil {
+				return c.StartTLS(config)
+			}
+			defer c.Release()
+			if _, err := c.Next(request); err != nil {
+				return err
+			}
+			return c.Send([]byte("ok"))
+		})
+		if encrypted {
+			c = tls.Client(c, &tls.Config{InsecureSkipVerify: true})
+		}
+		payload, before := make([]byte, request), liveHeap()
+		for range requests {
+			if _, err := c.Write(payload); err != nil {
+				t.Fatal(err)
+			}
+			expect(t, c, "ok")
+		}
+		if grown := liveHeap() - before; grown > request*requests/4 {
+			t.Errorf("encrypted %v: the heap has grown by %d MB", encrypted, grown>>20)
+		}
+	}
 }
 
 func TestSilentClientsAreProbed(t *testing.T) {
