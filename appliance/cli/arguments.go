@@ -14,11 +14,27 @@ import (
 // helpWidth is the width at which flag descriptions are wrapped.
 const helpWidth = 110
 
+func init() { cobra.AddTemplateFunc("flagUsages", flagUsages) }
+
+// flagUsages lists flags for the help. It omits the "[=true|false]" that pflag adds to its own switches.
+func flagUsages(flags *pflag.FlagSet) string {
+	var listed pflag.FlagSet
+	listed.SortFlags = flags.SortFlags
+	flags.VisitAll(func(f *pflag.Flag) {
+		plain := *f
+		if f.Value.Type() == "bool" {
+			plain.Value = struct{ pflag.Value }{f.Value} // hides the method IsBoolFlag
+		}
+		listed.AddFlag(&plain)
+	})
+	return listed.FlagUsagesWrapped(helpWidth)
+}
+
 // addUsageHints makes every command suggest the correct usage after a mistake.
 func addUsageHints(root *cobra.Command) {
 	root.SetFlagErrorFunc(flagError)
 	addManualNote(root)
-	root.SetUsageTemplate(strings.ReplaceAll(root.UsageTemplate(), "FlagUsages ", fmt.Sprintf("FlagUsagesWrapped %d ", helpWidth)))
+	root.SetUsageTemplate(strings.ReplaceAll(root.UsageTemplate(), ".FlagUsages ", " | flagUsages "))
 	for _, c := range root.Commands() {
 		addArgumentHint(c)
 	}

@@ -62,16 +62,27 @@ func codecOf(name string) codec {
 			continue
 		}
 		if known := colldata.Lookup(collations.ID(i)); known != nil {
-			if length := codeLengths[name]; length != nil {
-				return multibyte{known.Charset(), length}
+			switch c := (vitessCodec{known.Charset()}); {
+			case codeLengths[name] != nil:
+				return multibyte{c, codeLengths[name]}
+			case strings.HasPrefix(name, "utf8"):
+				return withSurrogates{c}
+			case name == "ucs2", name == "utf32":
+				return fixedWidth{c, table[i].CharMin}
+			default:
+				return c
 			}
-			if strings.HasPrefix(name, "utf8") {
-				return withSurrogates{known.Charset()}
-			}
-			return known.Charset()
 		}
 	}
 	return nil
+}
+
+// vitessCodec adapts a character set of vitess, which returns utf8.RuneError for an invalid code.
+type vitessCodec struct{ colldata.Charset }
+
+func (v vitessCodec) DecodeRune(text []byte) (rune, int) {
+	r, n, _ := v.Charset.DecodeRune(text)
+	return r, n
 }
 
 // Known reports whether strings in the character set can be decoded.

@@ -45,3 +45,19 @@ func isUTF8(text []byte) bool {
 	}
 	return true
 }
+
+// fixedWidth is ucs2 or utf32. MySQL 5.5 accepts a surrogate as a character in both, but vitess does not.
+type fixedWidth struct {
+	codec
+	width int
+}
+
+func (f fixedWidth) DecodeRune(text []byte) (r rune, n int) {
+	if len(text) < f.width {
+		return utf8.RuneError, len(text)
+	}
+	for _, b := range text[:f.width] {
+		r = r<<8 | rune(b)
+	}
+	return r, f.width
+}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"unicode/utf16"
 	"unicode/utf8"
 
 	"vitess.io/vitess/go/mysql/collations/colldata"
@@ -15,6 +16,7 @@ import (
 type uca struct {
 	known   colldata.Collation
 	decode  decoder
+	wide    bool // the character set is not UTF-8
 	space   uint16
 	starts  [0x10001]uint32 // where a character's weights begin
 	weights []uint16
@@ -27,15 +29,16 @@ type uca struct {
 const (
 	utf8Unicode          = 192
 	replacementWeight520 = 0x110f // the weight of U+FFFD in Unicode 5.2
-	noncharacter         = 0xffff // vitess stops at this code point, and at U+FFFD in some character sets
+	noncharacter         = 0xffff // vitess stops at this code point
+	derivedWeight        = 0xfbc1 // precedes the code point of a character from U+8000 to U+FFFF that has no weight
 )
 
-var noncharacterWeights = []uint16{0xfbc1, 0xffff} // as MySQL derives them from the code point
+var noncharacterWeights = []uint16{derivedWeight, noncharacter}
 
 var ucas [len(table)]atomic.Pointer[uca] // registered by newUCA
 
 func newUCA(id uint16, known colldata.Collation, decode decoder) Compare {
-	u := &uca{known: known, decode: decode}
+	u := &uca{known: known, decode: decode, wide: IsWide(id)}
 	u.buffers.New = func() any { return new(weightPair) }
 	encode := CharsetOf(id).Encode
 	var b []byte
@@ -207,6 +210,8 @@ func (u *uca) weigh(dst []uint16, text []byte, p *weightPair) []uint16 {
 		case n == 0:
 		case r == noncharacter || r == replacement:
 			special = u.weights[u.starts[r]:u.starts[r+1]]
+		case u.wide && utf16.IsSurrogate(r):
+			special = []uint16{derivedWeight, uint16(r)}
 		case r == '`':
 			letter, m := u.decode(text[at+n:])
 			if weight := u.graves[letter]; m > 0 && weight != 0 {

@@ -46,8 +46,22 @@ func (a *Alphabet) FirstChar(text []byte) (size int, letter bool) {
 // IsWordRune reports whether a character can be part of a word. That includes marks, such as the vowels of Indic
 // scripts and combining accents. MySQL recognizes no letters beyond U+FFFF.
 func IsWordRune(r rune) bool {
-	return r == '_' || r < utf8.RuneError && (unicode.IsLetter(r) || unicode.IsMark(r) || unicode.IsNumber(r))
+	return r == '_' || r < utf8.RuneError && (unicode.IsLetter(r) || unicode.IsMark(r) || unicode.IsNumber(r)) && !unicode.Is(afterUnicode15, r)
 }
+
+// afterUnicode15 has the letters and marks up to U+FFFF that later versions of Unicode have added. They separate words,
+// because a stored full-text index must be updated with the same words that it was built from.
+var afterUnicode15 = &unicode.RangeTable{R16: []unicode.Range16{
+	{Lo: 0x088f, Hi: 0x0897, Stride: 8},
+	{Lo: 0x0c5c, Hi: 0x0cdc, Stride: 0x80},
+	{Lo: 0x1acf, Hi: 0x1add, Stride: 1},
+	{Lo: 0x1ae0, Hi: 0x1aeb, Stride: 1},
+	{Lo: 0x1c89, Hi: 0x1c8a, Stride: 1},
+	{Lo: 0xa7cb, Hi: 0xa7cf, Stride: 1},
+	{Lo: 0xa7d2, Hi: 0xa7d4, Stride: 2},
+	{Lo: 0xa7da, Hi: 0xa7dc, Stride: 1},
+	{Lo: 0xa7f1, Hi: 0xa7f1, Stride: 1},
+}}
 
 // LeadingWord returns the word at the start of a string, and its length in characters.
 func (a *Alphabet) LeadingWord(text []byte) (word []byte, letters int) {

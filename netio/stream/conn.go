@@ -330,5 +330,6 @@ func (r *records) Read(p []byte) (int, error) {
 	}
 	n, err := r.Conn.Read(p[:min(len(p), r.left)])
 	r.left -= n
+	r.owner.raw.Reader().Release() // Read keeps the buffers that peek has exposed
 	return n, err
 }

@@ -1,6 +1,6 @@
 module gorm
 
-go 1.26
+go 1.27
 
 require (
 	gorm.io/driver/mysql v1.5.7
