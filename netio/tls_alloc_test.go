@@ -20,11 +20,9 @@ func TestTLSRequestsAllocateNothing(t *testing.T) {
 	}
 }
 
-// TestTLSAllocatesAReaderPerRecord measures what crypto/tls allocates per record when the layout of tls.Conn is
-// unknown. Since Go 1.27, crypto/tls allocates nothing.
-func TestTLSAllocatesAReaderPerRecord(t *testing.T) {
+func TestTLSAllocatesNothingWithAnUnknownLayout(t *testing.T) {
 	tlsLayout.known = false
 	defer func() { tlsLayout = newTLSFields() }()
 	l, _, _ := sealed(t, tls.VersionTLS13, 100, 100, 10*alloctest.Runs)
-	alloctest.AtMost(t, "a record", 1, func() { l.Event(0, Readable) })
+	alloctest.Zero(t, "a record", func() { l.Event(0, Readable) })
 }

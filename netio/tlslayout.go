@@ -8,7 +8,7 @@ import (
 )
 
 // This file accesses private fields of tls.Conn for two purposes. First, records are copied straight into the
-// tls.Conn's input buffer, so that crypto/tls neither allocates a reader per record nor reads from an empty socket.
+// tls.Conn's input buffer, so that crypto/tls does not read from an empty socket.
 // Second, the buffers of idle connections are freed. crypto/tls would otherwise keep them until the connection closes.
 // These buffers grow to the size of the largest record, and take up to 40 KB per connection.
 //

@@ -20,8 +20,8 @@ func TestExpiry(t *testing.T) {
 		{"-1", -1, 0},
 		{"1", 999, 1000},
 		{"100", 99_999, 100_000},
-		{"2592000", 2592000*1000 - 1, 2592000 * 1000},  // 30 days: the largest relative exptime
-		{"2592001", -1, 0},                             // absolute, in 1970
+		{"2592000", 2592000*1000 - 1, 2592000 * 1000}, // 30 days: the largest relative exptime
+		{"2592001", -1, 0}, // absolute, in 1970
 		{fmt.Sprint(startMS/1000 + 10), 9_999, 10_000}, // absolute, in the future
 		{fmt.Sprint(startMS / 1000), -1, 0},            // absolute, now
 		{fmt.Sprint(startMS/1000 - 10), -1, 0},         // absolute, past
