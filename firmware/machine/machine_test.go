@@ -158,7 +158,7 @@ func TestCloudWithUnsupportedKeys(t *testing.T) {
 		User:    "#cloud-config\nrsyslog: [no map]\nssh_authorized_keys: [ssh-ed25519 AAAA b]\nwrite_files:\n  - {path: /etc/panda/panda.toml, encoding: b64, content: bG9vcHMgPSAy}\n",
 		Network: "version: 2\nethernets:\n  enp1s0: {addresses: [10.0.0.5/24]}\n",
 	})
-	check(t, s, err, "ip=[10.0.0.5/24]; key=[ssh-ed25519 AAAA a ssh-ed25519 AAAA b]; config=loops = 2", "user-data: yaml: unmarshal errors")
+	check(t, s, err, "ip=[10.0.0.5/24]; key=[ssh-ed25519 AAAA a ssh-ed25519 AAAA b]; config=loops = 2", "user-data: yaml: construct errors")
 }
 
 // A user who would not be an administrator under cloud-init is not an administrator here either.

@@ -50,7 +50,7 @@ node_modules() {
 
 go_program() {
 	mkdir -p "$cache/go" && cp "$programs/go/main.go" "$cache/go/" && cd "$cache/go" && {
-		[ -e go.mod ] || printf 'module redisclient\n\ngo 1.24\n' >go.mod
+		[ -e go.mod ] || printf 'module redisclient\n\ngo 1.27\n' >go.mod
 		GOFLAGS="${GOFLAGS:-} -mod=mod" GOWORK=off go get "github.com/redis/go-redis/v9@$go_redis" && GOFLAGS="${GOFLAGS:-} -mod=mod" GOWORK=off go build -o program .
 	}
 }
