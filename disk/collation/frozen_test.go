@@ -17,19 +17,25 @@ import (
 )
 
 // TestTablesAreFrozen detects a new version of Go or vitess that changes a sort order, a partition hash, a case mapping, a
-// conversion or a file name. Stored indexes, partitions and names depend on them, so testdata/frozen.txt must not change
+// conversion or a file name. Stored indexes and partitions depend on them, so testdata/frozen.txt must not change
 // without a migration.
 func TestTablesAreFrozen(t *testing.T) {
 	frozen, err := os.ReadFile("testdata/frozen.txt")
 	if err != nil {
 		t.Fatal(err)
 	}
+	lines := strings.Split(strings.TrimSpace(string(frozen)), "\n")
+	for _, line := range lines {
+		if name, _, _ := strings.Cut(line, " "); name != "file_names" && !strings.HasPrefix(name, "charset_") && !Ordered(ByName(name)) {
+			t.Errorf("%s has no sort order", name)
+		}
+	}
 	check := func(name string, describe func(h hash.Hash)) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			h := sha256.New()
 			describe(h)
-			if line := fmt.Sprintf("%s %x", name, h.Sum(nil)[:8]); !slices.Contains(strings.Split(string(frozen), "\n"), line) {
+			if line := fmt.Sprintf("%s %x", name, h.Sum(nil)[:8]); !slices.Contains(lines, line) {
 				t.Errorf("not in frozen.txt: %s", line)
 			}
 		})

@@ -13,7 +13,7 @@ import (
 	"syscall"
 	"testing"
 
-	"go.yaml.in/yaml/v4"
+	"go.yaml.in/yaml/v3"
 )
 
 var secrets = map[string]string{"cluster": strings.Repeat("0123", 16) + "\n", "memcache": "app:m\n", "mysql": password + "\n", "redis": "r\n"}

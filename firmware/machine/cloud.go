@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"go.yaml.in/yaml/v4"
+	"go.yaml.in/yaml/v3"
 
 	"github.com/pandabeardb/panda/internal/textfile"
 )
@@ -138,7 +138,7 @@ func isAdmin(user map[string]any) bool {
 
 // isPartial reports whether decoding produced a usable result. A type error drops only the affected value.
 func isPartial(err error) bool {
-	var kinds *yaml.LoadErrors
+	var kinds *yaml.TypeError
 	return err == nil || errors.As(err, &kinds)
 }
 

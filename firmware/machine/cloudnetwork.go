@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"go.yaml.in/yaml/v4"
+	"go.yaml.in/yaml/v3"
 )
 
 // A cloudNetwork is NoCloud's network-config. Version 2 names cards as netplan does; version 1 is a list of parts. Each

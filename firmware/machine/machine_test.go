@@ -151,6 +151,15 @@ config:
 	check(t, s, err, "card=52:54:00:12:34:56; ip=[10.0.0.5/24]; gateway=[10.0.0.1]; dns=[10.0.0.2]", "only #cloud-config is supported")
 }
 
+// Version 4 of the YAML library refuses or misreads both files, so the image stays with version 3.
+func TestCloudAcceptsLenientYAML(t *testing.T) {
+	s, err := Cloud(CloudFiles{
+		User:    "#cloud-config\nssh_authorized_keys: [ssh-ed25519 AAAA a]# no space before this comment\n",
+		Network: "version: 2\nethernets:\n  enp1s0: {addresses: [10.0.0.5/24], nameservers: {addresses: [2001:db8::]}}\n",
+	})
+	check(t, s, err, "ip=[10.0.0.5/24]; dns=[2001:db8::]; key=[ssh-ed25519 AAAA a]", "")
+}
+
 // Supported keys are applied even if unsupported or invalid ones are present.
 func TestCloudWithUnsupportedKeys(t *testing.T) {
 	s, err := Cloud(CloudFiles{
@@ -158,7 +167,7 @@ func TestCloudWithUnsupportedKeys(t *testing.T) {
 		User:    "#cloud-config\nrsyslog: [no map]\nssh_authorized_keys: [ssh-ed25519 AAAA b]\nwrite_files:\n  - {path: /etc/panda/panda.toml, encoding: b64, content: bG9vcHMgPSAy}\n",
 		Network: "version: 2\nethernets:\n  enp1s0: {addresses: [10.0.0.5/24]}\n",
 	})
-	check(t, s, err, "ip=[10.0.0.5/24]; key=[ssh-ed25519 AAAA a ssh-ed25519 AAAA b]; config=loops = 2", "user-data: yaml: construct errors")
+	check(t, s, err, "ip=[10.0.0.5/24]; key=[ssh-ed25519 AAAA a ssh-ed25519 AAAA b]; config=loops = 2", "user-data: yaml: unmarshal errors")
 }
 
 // A user who would not be an administrator under cloud-init is not an administrator here either.
