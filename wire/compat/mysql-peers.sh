@@ -120,14 +120,16 @@ install_node() { # name, version
 	missing "$1" "$(tail -n 1 "$work/log")"
 }
 
-# PyMySQL, and frameworks that use it. Django 2.0 is the last release that supports MySQL 5.5.
+# PyMySQL, and frameworks that use it. Django 2.0 is the last release that supports MySQL 5.5. It imports distutils and
+# cgi, which Python no longer has; setuptools and legacy-cgi provide them.
 install_frameworks() {
 	frameworks=$cache/mysql-frameworks
-	[ -e "$frameworks/complete" ] && return 0
+	[ -e "$frameworks/complete" ] && "$frameworks/bin/python" -c "import django.http" 2>/dev/null && return 0
 	command -v python3 >/dev/null || return 0
 	rm -rf "$frameworks"
 	python3 -m venv "$frameworks" >"$work/log" 2>&1 &&
-		"$frameworks/bin/pip" install -q --disable-pip-version-check pymysql==1.2.4 django==2.0.13 sqlalchemy==2.0.59 >"$work/log" 2>&1 &&
+		"$frameworks/bin/pip" install -q --disable-pip-version-check pymysql==1.2.4 django==2.0.13 sqlalchemy==2.0.59 \
+			setuptools==84.2.1 legacy-cgi==2.6.4 >"$work/log" 2>&1 &&
 		touch "$frameworks/complete" && return 0
 	missing "PyMySQL, Django, SQLAlchemy" "$(tail -n 1 "$work/log")"
 }
