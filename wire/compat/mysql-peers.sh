@@ -124,7 +124,7 @@ install_node() { # name, version
 # cgi, which Python no longer has; setuptools and legacy-cgi provide them.
 install_frameworks() {
 	frameworks=$cache/mysql-frameworks
-	[ -e "$frameworks/complete" ] && "$frameworks/bin/python" -c "import django.http" 2>/dev/null && return 0
+	[ -e "$frameworks/complete" ] && "$frameworks/bin/python" -c "import cgi, distutils" 2>/dev/null && return 0
 	command -v python3 >/dev/null || return 0
 	rm -rf "$frameworks"
 	python3 -m venv "$frameworks" >"$work/log" 2>&1 &&
