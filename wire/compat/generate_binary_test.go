@@ -80,6 +80,8 @@ const (
 	opGATK, opGATKQ                          = 0x23, 0x24
 )
 
+var unknownOpcodes = []byte{0x1b, 0x1f, 0x25, 0x30, 0x31, 0x3c, 0x3d, 0x40, 0x41, 0x7f, 0x80, 0xff}
+
 // binaryBurst returns a pipeline of packets, many of them quiet.
 func (g generator) binaryBurst() burst {
 	b := burst{binary: true}
@@ -98,9 +100,9 @@ func (g generator) binaryBurst() burst {
 		if g.often(5) {
 			g.damage(&p)
 		}
-		// After a false header, a server may read the bytes of a CAS token as text or as a length. Each server issues
-		// its own tokens, so the two would not get the same input.
-		if damaged = damaged || p.lie != nil; damaged {
+		// After a false header, or an unknown opcode with a key, a server may read the bytes of a CAS token as text or as
+		// a length. Each server issues its own tokens, so the two would not get the same input.
+		if damaged = damaged || p.lie != nil || p.key != "" && slices.Contains(unknownOpcodes, p.opcode); damaged {
 			p.token = withTokens(p.token, nil)
 		}
 		b.commands = append(b.commands, p)
@@ -172,7 +174,7 @@ func (g generator) seldom(p *packet, quiet bool) {
 			p.key, p.value = g.of("PLAIN", "x", ""), g.of("\x00user\x00word", "")
 		}
 	default:
-		p.opcode = [...]byte{0x1b, 0x1f, 0x25, 0x30, 0x31, 0x3c, 0x3d, 0x40, 0x41, 0x7f, 0x80, 0xff}[g.IntN(12)]
+		p.opcode = unknownOpcodes[g.IntN(len(unknownOpcodes))]
 		if g.often(30) { // memcached then skips more bytes than the body has
 			p.key = g.binaryKey()
 		}

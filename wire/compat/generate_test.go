@@ -147,11 +147,18 @@ var undamaged = regexp.MustCompile(`^(stats|lru_crawler|slabs)`)
 
 func (g generator) command() string {
 	text := g.text()
-	if g.often(4) && !undamaged.MatchString(text) {
+	mutated := g.often(4) && !undamaged.MatchString(text)
+	if mutated {
 		text = g.mutate(text)
+	}
+	// A server may take a displaced CAS token for a key or a value, and each server issues its own tokens.
+	if mutated || withoutKey.MatchString(text) {
+		text = withTokens(text, nil)
 	}
 	return text
 }
+
+var withoutKey = regexp.MustCompile(`^\w+  `)
 
 func (g generator) text() string {
 	switch n := g.IntN(100); {
