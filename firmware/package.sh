@@ -8,7 +8,7 @@
 # not in go.mod.
 set -eu
 
-nfpm=github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.49.2
+nfpm=github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.49.1
 
 if [ $# -lt 2 ]; then
 	echo "usage: package.sh FOLDER ARCHITECTURE..." >&2
