@@ -41,7 +41,7 @@ tools() {
 }
 
 python_library() {
-	python3 -m venv "$home" && "$home/bin/pip" install -q --disable-pip-version-check mysql-replication==0.45.1
+	python3 -m venv "$home" && "$home/bin/pip" install -q --disable-pip-version-check mysql-replication==1.0.17
 }
 
 java_library() {
