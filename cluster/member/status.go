@@ -22,7 +22,7 @@ type Status struct {
 	Copies  int          `json:"copies"`
 	TLS     bool         `json:"tls"`
 	Owner   route.NodeID `json:"one_owner,omitempty"` // owner of all slots, in a single-owner cluster
-	Missing int          `json:"missing_replicas"`    // replicas that are being copied, or are waiting for a dead node
+	Missing int          `json:"missing_replicas"`    // replicas that are being copied, or are waiting for a dead or restarted node
 	Waiting int          `json:"waiting_replicas"`    // the missing replicas whose node or whose slot's owner is dead
 	PauseMS float64      `json:"longest_pause_ms"`    // longest pause of a slot during a handover from a live node
 	Copied  int64        `json:"copied_bytes"`        // sent by this node in full syncs
@@ -105,6 +105,10 @@ func (n *Node) Status() Status {
 		r.Voter = slices.Contains(s.Voters, m.ID)
 		if s.Table != nil {
 			r.Owned, r.Replicas = s.Table.Count(m.ID)
+		}
+		// Until the voters register a restarted process, the table lists the replicas of the previous one.
+		if m.ID == n.Self() && n.isUnregisteredIn(s) || p.Alive && p.State.Generation > m.Generation {
+			st.Missing += r.Replicas
 		}
 		st.Nodes = append(st.Nodes, r)
 	}

@@ -26,3 +26,18 @@ func TestReplicasOfDeadOwnerAreWaiting(t *testing.T) {
 		t.Errorf("%d replicas are missing and %d wait, but the live owners copy %d", missing, waiting, copying)
 	}
 }
+
+// An operator restarts the next node as soon as no replicas are missing. The stored table still lists those of the
+// previous process, and without a majority it stays that way.
+func TestReplicasOfAnUnregisteredProcessAreMissing(t *testing.T) {
+	nodes := formCluster(t, 3, false)
+	for _, n := range nodes {
+		n.close(t)
+	}
+	first := openNode(t, nodes[0].config)
+	s := first.State()
+	_, held := s.Table.Count(first.Self())
+	if got, want := first.Status().Missing, s.Target.Moved(s.Table)+held; held == 0 || got != want {
+		t.Errorf("%d replicas are missing, want %d, of which %d are the restarted node's", got, want, held)
+	}
+}
