@@ -46,6 +46,10 @@ cd /
 # From here on, no path leads to the real machine. Remove its services and its settings of the servers.
 rm -rf /etc/systemd/system /etc/rc?.d/* /lib/systemd/system/*.target.wants /etc/fstab /var/log/journal \
 	/etc/{panda,mysql,my.cnf} /var/lib/{panda,mysql,redis/*} /usr/sbin/policy-rc.d
+if grep -qs '^/opt' /etc/ld.so.conf.d/*.conf; then # Debian's unit for Redis may load libraries only from /usr/lib
+	sed -i '\,^/opt,d' /etc/ld.so.conf.d/*.conf
+	ldconfig -X
+fi
 find /lib/systemd/system-generators -mindepth 1 ! -name systemd-sysv-generator -delete
 mkdir -p /etc/systemd/system /lib/systemd/system/sysinit.target.wants /home/operator
 ln -s ../systemd-journald.service /lib/systemd/system/sysinit.target.wants/
