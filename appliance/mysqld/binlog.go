@@ -19,6 +19,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql"
 	"github.com/pandabeardb/panda/disk/sql/recorder"
 	"github.com/pandabeardb/panda/disk/sql/variables"
+	"github.com/pandabeardb/panda/internal/namecase"
 )
 
 // binaryLogConfig holds the binary log options that are not system variables.
@@ -159,7 +160,7 @@ func explainBinaryLog(files logfiles.Options, err error) error {
 func lowerAll(names []string) []string {
 	names = slices.Clone(names)
 	for i := range names {
-		names[i] = strings.ToLower(names[i])
+		names[i] = namecase.Lower(names[i])
 	}
 	return names
 }

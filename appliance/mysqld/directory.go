@@ -14,6 +14,7 @@ import (
 	"github.com/pandabeardb/panda/disk/datadir"
 	"github.com/pandabeardb/panda/disk/sql/fulltext"
 	"github.com/pandabeardb/panda/disk/sql/variables"
+	"github.com/pandabeardb/panda/internal/namecase"
 	"github.com/pandabeardb/panda/internal/textfile"
 )
 
@@ -154,7 +155,7 @@ func (c *Config) describeDirectory(dir *datadir.Dir, g *variables.Global) error 
 func (c *Config) warnOfUpperCase(dir *datadir.Dir) {
 	tables, _ := dir.Tables("")
 	for _, t := range tables {
-		if name := t.String(); name != strings.ToLower(name) {
+		if name := t.String(); name != namecase.Lower(name) {
 			c.warn("--lower-case-table-names=1 hides tables with capital letters in their names, such as %s; start the server without the option, and rename them", name)
 			return
 		}

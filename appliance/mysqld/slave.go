@@ -13,6 +13,7 @@ import (
 	"github.com/pandabeardb/panda/disk/binlog/logfiles"
 	"github.com/pandabeardb/panda/disk/sql/applier"
 	"github.com/pandabeardb/panda/disk/sql/slave"
+	"github.com/pandabeardb/panda/internal/namecase"
 )
 
 // slaveConfig holds the slave options that are not system variables, or that may be repeated.
@@ -102,7 +103,7 @@ func (m *Server) openSlave(c *Config, log *slog.Logger) error {
 		}
 		o.Filter.Rewrites = slices.Clone(o.Filter.Rewrites)
 		for i, r := range o.Filter.Rewrites {
-			o.Filter.Rewrites[i] = [2]string{strings.ToLower(r[0]), strings.ToLower(r[1])}
+			o.Filter.Rewrites[i] = [2]string{namecase.Lower(r[0]), namecase.Lower(r[1])}
 		}
 	}
 	m.slave = m.engine.OpenSlave(o)

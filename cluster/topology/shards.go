@@ -6,6 +6,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/pandabeardb/panda/cluster/route"
+	"github.com/pandabeardb/panda/internal/namecase"
 )
 
 // FormatMySQL is the topology format that added State.MySQL. Release 0.3.0 uses format 0.
@@ -142,7 +143,7 @@ func (m *MySQL) IsAtHome(database string) bool {
 
 func (m *MySQL) fold(name string) string {
 	if m.FoldNames {
-		return strings.ToLower(name)
+		return namecase.Lower(name)
 	}
 	return name
 }

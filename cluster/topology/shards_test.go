@@ -159,4 +159,8 @@ func TestPatterns(t *testing.T) {
 	if a, b, c := folding.ShardOf("foo"), folding.ShardOf("FOO"), folding.ShardOf("123456789"); a != 29 || b != 29 || c != 5 {
 		t.Errorf("shards %d, %d and %d", a, b, c)
 	}
+	exact := &MySQL{SpreadShards: 32, Patterns: []string{"f%"}}
+	if got, want := folding.ShardOf("FɤꟋ"), exact.ShardOf("fɤꟋ"); got != want { // Unicode 16 has made Ɤ the capital of ɤ
+		t.Errorf("a new version of Unicode has moved a database from shard %d to %d", want, got)
+	}
 }

@@ -43,3 +43,35 @@ func TestCatalogCollationsWithFoldedNames(t *testing.T) {
 		}
 	}
 }
+
+// Unicode 16 has made U+A7CB a capital letter. Release 1.0.0-rc1 has stored such names unchanged.
+func TestFoldedNamesKeepLaterCapitals(t *testing.T) {
+	must := func(err error) {
+		if t.Helper(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	dir, err := datadir.Open(t.TempDir(), datadir.Options{Write: true})
+	must(err)
+	defer dir.Close()
+	server, err := sql.Open(dir)
+	must(err)
+	defer server.Close()
+	run := func(statements ...string) (rows []string) {
+		s, err := server.Connect(&sql.Client{ID: 1, User: "root", Host: "localhost", AccountUser: "root", AccountHost: "localhost", Collation: 33}, func() {})
+		must(err)
+		defer s.Close()
+		out := &answer{}
+		for _, text := range statements {
+			p, err := s.Prepare([]byte(text))
+			must(err)
+			must(p.Execute(nil, out))
+		}
+		return out.rows
+	}
+	run("CREATE DATABASE d\ua7cb", "CREATE TABLE d\ua7cb.t\ua7cb SELECT 7 AS a")
+	server.Configure(sql.Options{FoldNames: true})
+	if rows := run("SELECT a FROM D\ua7cb.T\ua7cb"); len(rows) != 1 || rows[0] != "7" {
+		t.Errorf("have %q, want 7", rows)
+	}
+}

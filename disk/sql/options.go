@@ -1,8 +1,6 @@
 package sql
 
 import (
-	"strings"
-
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/memory"
 	"github.com/pandabeardb/panda/disk/sql/accounts"
@@ -11,6 +9,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/infoschema"
 	"github.com/pandabeardb/panda/disk/sql/planner"
 	"github.com/pandabeardb/panda/disk/sql/results"
+	"github.com/pandabeardb/panda/internal/namecase"
 )
 
 // Options are the settings of a server that are fixed when it starts.
@@ -36,7 +35,7 @@ func (s *Server) Configure(o Options) {
 // through the parser.
 func (s *Server) foldName(name string) string {
 	if s.options.FoldNames {
-		return strings.ToLower(name)
+		return namecase.Lower(name)
 	}
 	return name
 }

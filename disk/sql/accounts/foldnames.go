@@ -2,7 +2,8 @@ package accounts
 
 import (
 	"slices"
-	"strings"
+
+	"github.com/pandabeardb/panda/internal/namecase"
 )
 
 // Under lower_case_table_names=1, grants from before that setting may name databases and tables with capital letters.
@@ -64,7 +65,7 @@ func (t *Table) fold(table string) *Table {
 // lowered returns, by column, the lower case of the row's names that have capital letters.
 func (r record) lowered() (names map[string]string) {
 	for _, column := range foldedColumns {
-		if name := strings.ToLower(r.get(column)); name != r.get(column) {
+		if name := namecase.Lower(r.get(column)); name != r.get(column) {
 			if names == nil {
 				names = map[string]string{}
 			}
@@ -79,7 +80,7 @@ func (r record) foldedKey(table string) (key string) {
 		if column == "User" {
 			key += r.get(column) + "\x00"
 		} else {
-			key += strings.ToLower(r.get(column)) + "\x00"
+			key += namecase.Lower(r.get(column)) + "\x00"
 		}
 	}
 	return key

@@ -10,6 +10,7 @@ import (
 	"github.com/pandabeardb/panda/disk/binlog"
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
+	"github.com/pandabeardb/panda/internal/namecase"
 )
 
 // applyQuery applies a statement, or the BEGIN, COMMIT or ROLLBACK of a group.
@@ -46,7 +47,7 @@ func (a *Applier) applyQuery(h binlog.Header, event []byte, skip bool) (err erro
 		return nil
 	}
 	if a.options.FoldNames {
-		q.Schema = strings.ToLower(q.Schema)
+		q.Schema = namecase.Lower(q.Schema)
 	}
 	q.Schema = a.options.Filter.rewrite(q.Schema)
 	if !a.options.Filter.passesSchema(q.Schema) && !isAboutSavepoint(q.Text) {

@@ -3,13 +3,13 @@ package applier
 import (
 	"fmt"
 	"iter"
-	"strings"
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/binlog"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/variables"
+	"github.com/pandabeardb/panda/internal/namecase"
 )
 
 const (
@@ -170,7 +170,7 @@ func (r *RowApplier) addTableMap(event []byte) error {
 		return err
 	}
 	if r.options.FoldNames {
-		m.Schema, m.Name = strings.ToLower(m.Schema), strings.ToLower(m.Name)
+		m.Schema, m.Name = namecase.Lower(m.Schema), namecase.Lower(m.Name)
 	}
 	f := &r.options.Filter
 	m.Schema = f.rewrite(m.Schema)

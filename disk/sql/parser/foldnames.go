@@ -1,12 +1,11 @@
 package parser
 
 import (
-	"bytes"
 	"reflect"
-	"strings"
 	"unicode/utf8"
 
 	"github.com/pandabeardb/panda/disk/sql/ast"
+	"github.com/pandabeardb/panda/internal/namecase"
 )
 
 // foldNames turns the names of databases and tables, and table aliases, to lower case throughout an AST
@@ -18,7 +17,7 @@ func foldNames(s ast.Statement) {
 		for i := range v.NumField() {
 			if field := v.Field(i); field.Kind() == reflect.String && field.Len() > 0 {
 				if name := v.Type().Field(i).Name; name == "Schema" || name == "Table" {
-					field.SetString(strings.ToLower(field.String()))
+					field.SetString(namecase.Lower(field.String()))
 				}
 			}
 		}
@@ -30,28 +29,28 @@ func foldNames(s ast.Statement) {
 func foldOwnNames(node any) {
 	switch n := node.(type) {
 	case *ast.TableName:
-		n.Name, n.Alias = strings.ToLower(n.Name), strings.ToLower(n.Alias)
+		n.Name, n.Alias = namecase.Lower(n.Name), namecase.Lower(n.Alias)
 	case *ast.DerivedTable:
-		n.Alias = strings.ToLower(n.Alias)
+		n.Alias = namecase.Lower(n.Alias)
 	case *ast.Insert:
-		n.RowAlias = strings.ToLower(n.RowAlias)
+		n.RowAlias = namecase.Lower(n.RowAlias)
 	case *ast.CreateSchema:
-		n.Name = strings.ToLower(n.Name)
+		n.Name = namecase.Lower(n.Name)
 	case *ast.AlterSchema:
-		n.Name = strings.ToLower(n.Name)
+		n.Name = namecase.Lower(n.Name)
 	case *ast.DropSchema:
-		n.Name = strings.ToLower(n.Name)
+		n.Name = namecase.Lower(n.Name)
 	case *ast.Grant:
 		if !n.Kind.IsRoutine() {
-			n.Name = strings.ToLower(n.Name)
+			n.Name = namecase.Lower(n.Name)
 		}
 	case *ast.Show:
 		switch n.What {
 		case ast.ShowColumns, ast.ShowKeys, ast.ShowCreateTable, ast.ShowCreateView, ast.ShowCreateDatabase:
-			n.Name = strings.ToLower(n.Name)
+			n.Name = namecase.Lower(n.Name)
 		case ast.ShowOpenTables:
 			if n.Like != nil && utf8.Valid(n.Like) { // a pattern is still in the client's character set
-				n.Like = bytes.ToLower(n.Like)
+				n.Like = []byte(namecase.Lower(string(n.Like)))
 			}
 		}
 	}

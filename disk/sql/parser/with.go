@@ -3,11 +3,11 @@ package parser
 import (
 	"cmp"
 	"slices"
-	"strings"
 
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/parser/lexer"
+	"github.com/pandabeardb/panda/internal/namecase"
 )
 
 // A commonTable is a common table expression that is in scope.
@@ -86,7 +86,7 @@ func (p *parser) parseCommonTable(recursive bool) *ast.DerivedTable {
 
 func (p *parser) foldName(name string) string {
 	if p.foldsNames {
-		return strings.ToLower(name)
+		return namecase.Lower(name)
 	}
 	return name
 }
