@@ -385,7 +385,9 @@ func (o *clusterCommand) status(ctx context.Context, w io.Writer) error {
 	if n := hostsOf(&s); n > 0 {
 		p.Line("Each key is on only %d of the nodes, because nodes on the same host do not replicate each other. `panda cluster nodes` lists the hosts, and cluster.host sets a node's host.", n)
 	}
-	if n := s.Missing - s.Waiting; n > 0 {
+	if n := s.Missing - s.Waiting; n > 0 && s.Leader == 0 {
+		p.Line("%d copies of slots are missing until the cluster has a leader", n)
+	} else if n > 0 {
 		p.Line("%d copies of slots are being transferred", n)
 	}
 	if s.Waiting > 0 {

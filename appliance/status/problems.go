@@ -200,7 +200,10 @@ func (p *Report) clusterProblems() {
 			"This node is a member, but does not serve the cluster's MySQL tables")
 	}
 	p.shardProblems(c.MySQL)
-	if moving := c.Missing - c.Waiting; moving > 0 {
+	switch moving := c.Missing - c.Waiting; {
+	case moving > 0 && c.Leader == 0:
+		p.problem("cluster_moves", warning, "Do not stop another node.", "%s replicas of slots are missing until the cluster has a leader", console.Count(float64(moving)))
+	case moving > 0:
 		p.problem("cluster_moves", warning, "No action is needed. Avoid stopping a node until the copies are complete.", "%s replicas of slots are being copied", console.Count(float64(moving)))
 	}
 	if c.LagSeconds > replicaLagHigh {

@@ -32,6 +32,7 @@ func TestProblems(t *testing.T) {
 		{slave(Slave{IORunning: "Connecting", SQLRunning: "Yes", IOErrno: 2003}), "The MySQL slave cannot read from its master m:1 (error 2003)!"},
 		{slave(Slave{IORunning: "No", SQLRunning: "No"}), "MySQL replication from m:1 is not running."},
 		{Reading{Cluster: &Cluster{Copies: 2, Missing: 5, Waiting: 5, Nodes: []ClusterNode{{ID: 1, Alive: true}, {ID: 2, Address: "b:1"}}}}, "The cluster has no leader! Node 2 (b:1) is down."},
+		{Reading{Cluster: &Cluster{Copies: 2, Missing: 5}}, "The cluster has no leader! 5 replicas of slots are missing until the cluster has a leader."},
 		{Reading{Cluster: &Cluster{Leader: 1, Copies: 2, Missing: 5, Waiting: 5, Nodes: []ClusterNode{{ID: 1, Alive: true, Owned: 3}, {ID: 2, Address: "b:1", Owned: 5}}}},
 			"Node 2 (b:1) is down, and the keys of its 5 slots are unavailable!"},
 	} {

@@ -6,6 +6,7 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"strconv"
 	"strings"
 	"time"
 
@@ -57,8 +58,11 @@ func toQueryError(err error) error {
 }
 
 func (n *Node) answerQuery(name string, request []byte) ([]byte, error) {
-	if name == queryServes {
+	switch name {
+	case queryServes:
 		return n.answerServes()
+	case queryGeneration:
+		return strconv.AppendInt(nil, n.Generation(), 10), nil
 	}
 	answer := n.config.Queries[name]
 	if answer == nil {

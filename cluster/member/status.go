@@ -60,8 +60,11 @@ type NodeStatus struct {
 	TooSmall   bool         `json:"too_small,omitempty"` // the node has less memory than the single owner, and has evicted keys on its own
 }
 
-// Status returns the cluster's state as this node sees it.
-func (n *Node) Status() Status {
+// Status returns the cluster's state as this node sees it. It does not block.
+func (n *Node) Status() Status { return n.status(nil) }
+
+// status is Status, with the results of probeProcesses.
+func (n *Node) status(probed map[route.NodeID]probedProcess) Status {
 	s, g, l := n.State(), n.gossip.Load(), n.log.Load()
 	if n.Self() == 0 || g == nil || l == nil {
 		st := Status{Nodes: []NodeStatus{}}
@@ -107,8 +110,11 @@ func (n *Node) Status() Status {
 			r.Owned, r.Replicas = s.Table.Count(m.ID)
 		}
 		// Until the voters register a restarted process, the table lists the replicas of the previous one.
-		if m.ID == n.Self() && n.isUnregisteredIn(s) || p.Alive && p.State.Generation > m.Generation {
+		switch found := probed[m.ID]; {
+		case m.ID == n.Self() && n.isUnregisteredIn(s), p.Alive && p.State.Generation > m.Generation, found.generation > m.Generation:
 			st.Missing += r.Replicas
+		case found.hasExited && found.generation == m.Generation && !m.Down:
+			st.Missing, st.Waiting = st.Missing+r.Replicas, st.Waiting+r.Replicas
 		}
 		st.Nodes = append(st.Nodes, r)
 	}
@@ -209,7 +215,7 @@ type OrderReply struct {
 func (n *Node) Handler() http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET "+PathStatus, func(w http.ResponseWriter, r *http.Request) {
-		s, err := n.Status(), error(nil)
+		s, err := n.status(n.probeProcesses(r.Context())), error(nil)
 		if f := n.config.MySQLStatus; f != nil && n.State().MySQL != nil {
 			s.MySQL, err = json.Marshal(f(r.Context()))
 		}

@@ -1,10 +1,14 @@
 package member
 
 import (
+	"encoding/json"
+	"net/http"
+	"net/http/httptest"
 	"testing"
 
 	"github.com/pandabeardb/panda/cluster/route"
 	"github.com/pandabeardb/panda/cluster/topology"
+	"github.com/pandabeardb/panda/internal/testenv"
 )
 
 func TestReplicasOfDeadOwnerAreWaiting(t *testing.T) {
@@ -40,4 +44,38 @@ func TestReplicasOfAnUnregisteredProcessAreMissing(t *testing.T) {
 	if got, want := first.Status().Missing, s.Target.Moved(s.Table)+held; held == 0 || got != want {
 		t.Errorf("%d replicas are missing, want %d, of which %d are the restarted node's", got, want, held)
 	}
+}
+
+// An operator may ask any node. Without a majority, the voters cannot record that the other nodes' replicas are gone.
+func TestStatusNoticesExitedAndRestartedProcessesAtOnce(t *testing.T) {
+	nodes := formCluster(t, 2, false)
+	asked, other := nodes[1], nodes[0] // the other node is the only voter
+	testenv.Await(t, "gossip", func() bool { return asked.alive(other.Self()) })
+	s := asked.State()
+	_, held := s.Table.Count(other.Self())
+	moving := s.Target.Moved(s.Table)
+	check := func(when string, missing, waiting int) {
+		t.Helper()
+		reply := httptest.NewRecorder()
+		asked.Handler().ServeHTTP(reply, httptest.NewRequest(http.MethodGet, PathStatus, nil))
+		var got Status
+		if err := json.Unmarshal(reply.Body.Bytes(), &got); err != nil || held == 0 || got.Missing != missing || got.Waiting != waiting {
+			t.Errorf("%s: %d replicas are missing and %d wait, want %d and %d (%v)", when, got.Missing, got.Waiting, missing, waiting, err)
+		}
+	}
+	check("while the node runs", moving, 0)
+	var probed map[route.NodeID]probedProcess
+	testenv.Await(t, "the node to report its generation", func() bool {
+		probed = asked.probeProcesses(t.Context())
+		return probed[other.Self()] == probedProcess{generation: other.Generation()}
+	})
+	probed[other.Self()] = probedProcess{generation: other.Generation() + 1}
+	if got := asked.status(probed); got.Missing != moving+held || got.Waiting != 0 {
+		t.Errorf("after a restart: %d replicas are missing and %d wait, want %d and 0", got.Missing, got.Waiting, moving+held)
+	}
+	if err := other.gossip.Swap(nil).Close(false); err != nil { // a process that crashes does not notify the others
+		t.Fatal(err)
+	}
+	other.close(t)
+	check("after its exit", moving+held, held)
 }
