@@ -40,6 +40,9 @@ func (n *Node) readiness() error {
 		if err := n.member.CheckCaughtUp(); err != nil {
 			return err
 		}
+		if err := n.shards.CheckCaughtUp(); err != nil {
+			return err
+		}
 		n.formation.caughtUp.Store(true)
 	}
 	return nil

@@ -167,6 +167,7 @@ func (k *keeper) open(shard *topology.Shard, folder string) (opened bool, err er
 		return false, err
 	}
 	k.replica.Store(r)
+	k.running.Go(func() { k.awaitCatchUp(r) })
 	k.target, k.ledTerm = nil, 0
 	k.front.Changed()
 	return true, nil

@@ -21,6 +21,8 @@ type replica struct {
 	group  uint64
 	opened time.Time
 	engine atomic.Pointer[sqlproxy.Engine] // engine of the most recently assembled directory
+
+	caughtUp atomic.Bool // the replica has applied all that was committed before it was opened
 }
 
 func (r *replica) Engine() sqlproxy.Engine {

@@ -60,7 +60,8 @@ type ReplicaStatus struct {
 	Voter     bool         `json:"voter"`
 	Usable    bool         `json:"usable"`
 	Copying   bool         `json:"copying"`
-	Copies    int          `json:"copies"` // number of copies installed since the replica was opened
+	Behind    bool         `json:"behind,omitempty"` // the replica has not caught up since it was opened
+	Copies    int          `json:"copies"`           // number of copies installed since the replica was opened
 	Term      uint64       `json:"term"`
 	LastTerm  uint64       `json:"last_term"`
 	LastIndex uint64       `json:"last_index"`
@@ -209,7 +210,7 @@ func (r *replica) status(self route.NodeID, describe func(error) string) Replica
 	s := r.Group().Status()
 	out := ReplicaStatus{
 		Shard: r.number, Group: r.group, Node: self, Leader: s.Leader, Leads: s.Serving, Usable: s.Usable, Copying: s.Copying, Copies: s.Copies,
-		Term: s.Term, LastTerm: s.LastTerm, LastIndex: s.LastIndex, Commit: s.Commit, Applied: s.Applied, LogBytes: s.LogBytes,
+		Term: s.Term, LastTerm: s.LastTerm, LastIndex: s.LastIndex, Commit: s.Commit, Applied: s.Applied, LogBytes: s.LogBytes, Behind: !r.caughtUp.Load(),
 	}
 	out.Stored, out.Intact = r.Stored()
 	if server := r.Server(); server != nil && s.Serving {
@@ -349,6 +350,8 @@ func (s *ShardStatus) describe(replicas int) string {
 			add("halted on node %d: %s", r.Node, r.Error)
 		} else if r.Copying {
 			add("copying to node %d", r.Node)
+		} else if r.Behind && r.Usable && r.Voter && s.Leader != 0 {
+			add("node %d is catching up", r.Node)
 		}
 		if r.Damaged {
 			add("a file is damaged or missing on node %d: run `panda cluster slots --check`", r.Node)
