@@ -9,6 +9,7 @@ import (
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/collation"
 	"github.com/pandabeardb/panda/disk/sql/eval"
+	"github.com/pandabeardb/panda/disk/sql/functions/cipher"
 	"github.com/pandabeardb/panda/disk/sql/functions/libm"
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
@@ -40,6 +41,8 @@ func (c *Call) revise(s *eval.Session) error {
 		c.reviseNullIf()
 	case "log2":
 		c.setRun(logarithm(libm.Log2))
+	case "aes_decrypt":
+		c.setRun(decryptWith(cipher.DecryptAESChecked))
 	case "abs":
 		c.typ.Decimals = numericDecimals(c.argType(0))
 	case "md5", "sha", "sha1", "sha2", "format":

@@ -5,6 +5,7 @@ import (
 	"crypto/cipher"
 	"crypto/des"
 	"crypto/md5"
+	"slices"
 )
 
 // aesKey folds a password into 16 bytes.
@@ -35,8 +36,19 @@ func EncryptAES(dst, text, password []byte) []byte {
 	return dst
 }
 
-// DecryptAES appends AES_DECRYPT(text, password). ok is false if the length or padding is invalid.
+// DecryptAES appends AES_DECRYPT(text, password) of MySQL 5.5, which checks only the last byte of the padding. ok is
+// false if the length or that byte is invalid.
 func DecryptAES(dst, text, password []byte) (_ []byte, ok bool) {
+	return decryptAES(dst, text, password, false)
+}
+
+// DecryptAESChecked is DecryptAES of MySQL 8, which checks the whole padding. One wrong password in 255 passes that
+// check, rather than one in 15.
+func DecryptAESChecked(dst, text, password []byte) (_ []byte, ok bool) {
+	return decryptAES(dst, text, password, true)
+}
+
+func decryptAES(dst, text, password []byte, checksPadding bool) (_ []byte, ok bool) {
 	if len(text) == 0 || len(text)%aes.BlockSize != 0 {
 		return nil, false
 	}
@@ -50,7 +62,11 @@ func DecryptAES(dst, text, password []byte) (_ []byte, ok bool) {
 	if missing > aes.BlockSize {
 		return nil, false
 	}
-	return dst[:len(dst)-missing], true
+	plain, padding := dst[:len(dst)-missing], dst[len(dst)-missing:]
+	if checksPadding && (missing == 0 || slices.ContainsFunc(padding, func(b byte) bool { return int(b) != missing })) {
+		return nil, false
+	}
+	return plain, true
 }
 
 const (

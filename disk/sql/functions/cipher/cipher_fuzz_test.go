@@ -20,6 +20,7 @@ func FuzzDecoders(f *testing.F) {
 			bytesMax int
 		}{
 			"AES":      {EncryptAES(nil, data, key), DecryptAES, len(data)},
+			"AES 8":    {EncryptAES(nil, data, key), DecryptAESChecked, len(data)},
 			"DES":      {EncryptDES(nil, data, key), DecryptDES, len(data)},
 			"COMPRESS": {Compress(nil, data), uncompress, 1 << 20},
 			"ENCODE":   {Encode(nil, data, key), func(dst, text, key []byte) ([]byte, bool) { return Decode(dst, text, key), true }, len(data)},
