@@ -4,13 +4,16 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/pandabeardb/panda/cluster/consensus"
+	"github.com/pandabeardb/panda/cluster/route"
 )
 
 const (
 	// catchUpRetry is how often a replica that has no usable data is asked again whether it has caught up.
 	catchUpRetry = 100 * time.Millisecond
 
-	// electionWait is how long after opening a replica CheckCaughtUp waits for its shard to have a leader.
+	// electionWait is how long CheckCaughtUp waits for a shard to have a leader.
 	electionWait = 10 * time.Second
 )
 
@@ -29,10 +32,10 @@ func (k *keeper) awaitCatchUp(r *replica) {
 	}
 }
 
-// CheckCaughtUp returns an error until each of this node's replicas has applied the commits that it missed while the node
-// was down. Until then, stopping another replica can stop the shard's writes. Replicas that wait for an operator do not
-// count, because the node can serve everything else: those that have halted or cannot be opened, and those whose shard
-// remains without a leader.
+// CheckCaughtUp returns an error until each of this node's replicas votes, and has applied the commits that it missed
+// while the node was down. Until then, stopping another replica can stop the shard's writes. Replicas that wait for an
+// operator do not count, because the node can serve everything else: those that have halted or cannot be opened, and
+// those whose shard remains without a leader.
 func (n *Node) CheckCaughtUp() error {
 	t := n.membership.Load()
 	if t == nil {
@@ -56,10 +59,26 @@ func (t *membership) isCatchingUp(shard int) bool {
 		failure := k.failure.Load()
 		return failure == nil || *failure == nil
 	}
-	if r.caughtUp.Load() {
+	s := r.Group().Status()
+	if r.caughtUp.Load() && votesForItsNode(&s, t.self) {
 		return false
 	}
-	s := r.Group().Status()
-	leader, _ := directory{t}.Leader(shard)
-	return s.Copying || s.Err == nil && (leader != 0 || time.Since(r.opened) < electionWait)
+	if leader, _ := (directory{t}).Leader(shard); leader != 0 {
+		r.leaderSeen.Store(int64(time.Since(r.opened)))
+	}
+	leaderless := time.Since(r.opened) - time.Duration(r.leaderSeen.Load())
+	return s.Copying || s.Err == nil && leaderless < electionWait
+}
+
+// votesForItsNode reports whether a replica is a voter, and has fully replaced any earlier replica of its node.
+func votesForItsNode(s *consensus.Status, node route.NodeID) (votes bool) {
+	for _, m := range s.Members {
+		if m.Voter && m.Node == node {
+			if m.ID != s.ID {
+				return false
+			}
+			votes = true
+		}
+	}
+	return votes
 }

@@ -122,3 +122,20 @@ func TestRecoveryNeedsALostMajority(t *testing.T) {
 		}
 	}
 }
+
+func TestReplicaVotesOnlyOnceItHasReplacedItsPredecessor(t *testing.T) {
+	const own, former = 7, 8
+	for name, c := range map[string]struct {
+		members []consensus.Member
+		want    bool
+	}{
+		"not added":           {[]consensus.Member{{ID: former, Node: 3, Voter: true}}, false},
+		"a learner":           {[]consensus.Member{{ID: own, Node: 3}}, false},
+		"joint configuration": {[]consensus.Member{{ID: own, Node: 3, Voter: true}, {ID: former, Node: 3, Voter: true}}, false},
+		"a voter":             {[]consensus.Member{{ID: own, Node: 3, Voter: true}, {ID: former, Node: 3}, {Node: 1, Voter: true}}, true},
+	} {
+		if got := votesForItsNode(&consensus.Status{ID: own, Members: c.members}, 3); got != c.want {
+			t.Errorf("%s: %v, want %v", name, got, c.want)
+		}
+	}
+}

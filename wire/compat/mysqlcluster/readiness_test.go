@@ -3,6 +3,7 @@ package mysqlcluster
 import (
 	"fmt"
 	"net/http"
+	"os"
 	"slices"
 	"testing"
 
@@ -19,11 +20,12 @@ func TestRestartedNodeIsReadyOnlyAfterCatchingUp(t *testing.T) {
 	for range 16 {
 		c.Leader(0).Must("INSERT d.t (text) SELECT text FROM d.t")
 	}
+	passesProbe := func(n *Node) bool {
+		reply, err := http.Get(fmt.Sprintf("http://%s/readyz", health[n.Number]))
+		return err == nil && reply.Body.Close() == nil && reply.StatusCode == http.StatusOK
+	}
 	for name, isReady := range map[string]func(*Node) bool{
-		"the probe": func(n *Node) bool {
-			reply, err := http.Get(fmt.Sprintf("http://%s/readyz", health[n.Number]))
-			return err == nil && reply.Body.Close() == nil && reply.StatusCode == http.StatusOK
-		},
+		"the probe":  passesProbe,
 		"the status": func(*Node) bool { return c.Status().MySQL.Shards[0].State == "ok" },
 	} {
 		checkReplicasEqual(t, c, "SELECT COUNT(*) FROM d.t")
@@ -43,4 +45,16 @@ func TestRestartedNodeIsReadyOnlyAfterCatchingUp(t *testing.T) {
 			t.Errorf("%s reports the node as ready before it has applied entry %d: %+v", name, missed, replicas)
 		}
 	}
+
+	// A node that has lost its replica must also have its vote back, or the next stop takes the shard's majority.
+	leader := c.Leader(0)
+	wiped, next := c.Others(leader)[0], c.Others(leader)[1]
+	wiped.Stop()
+	if err := os.RemoveAll(wiped.ShardsDir()); err != nil {
+		t.Fatal(err)
+	}
+	wiped.Start()
+	testenv.Await(t, "the node with a new copy to be ready", func() bool { return passesProbe(wiped) })
+	next.Kill()
+	c.Leader(0).Must("DELETE FROM d.t WHERE id = 1")
 }
