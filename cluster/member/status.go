@@ -109,11 +109,12 @@ func (n *Node) status(probed map[route.NodeID]probedProcess) Status {
 		if s.Table != nil {
 			r.Owned, r.Replicas = s.Table.Count(m.ID)
 		}
-		// Until the voters register a restarted process, the table lists the replicas of the previous one.
+		// The table lists the replicas of a process that has ended until the voters record that, which takes a majority.
 		switch found := probed[m.ID]; {
 		case m.ID == n.Self() && n.isUnregisteredIn(s), p.Alive && p.State.Generation > m.Generation, found.generation > m.Generation:
 			st.Missing += r.Replicas
-		case found.hasExited && found.generation == m.Generation && !m.Down:
+		case m.Down: // recorded
+		case found.hasExited && found.generation == m.Generation, seen && !p.Alive && p.State.Generation == m.Generation:
 			st.Missing, st.Waiting = st.Missing+r.Replicas, st.Waiting+r.Replicas
 		}
 		st.Nodes = append(st.Nodes, r)

@@ -78,4 +78,8 @@ func TestStatusNoticesExitedAndRestartedProcessesAtOnce(t *testing.T) {
 	}
 	other.close(t)
 	check("after its exit", moving+held, held)
+	if testenv.Long() {
+		testenv.Await(t, "gossip to report the exit", func() bool { return !asked.alive(other.Self()) })
+		check("once gossip has reported it", moving+held, held)
+	}
 }
