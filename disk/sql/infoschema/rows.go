@@ -14,6 +14,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/planner"
 	"github.com/pandabeardb/panda/disk/sql/values"
+	"github.com/pandabeardb/panda/internal/namecase"
 )
 
 // A Server supplies the data of the tables. It omits what the client may not see.
@@ -166,7 +167,7 @@ func (r *generatedTable) spellings(schema string, inList bool) ([]string, error)
 		return []string{schema}, nil
 	}
 	local, err := r.server.Schemas()
-	names := []string{schema, strings.ToLower(schema)}
+	names := []string{schema, namecase.Lower(schema)}
 	for _, name := range local {
 		if strings.EqualFold(name, schema) {
 			names = append(names, name)
