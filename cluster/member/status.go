@@ -114,7 +114,7 @@ func (n *Node) status(probed map[route.NodeID]probedProcess) Status {
 		case m.ID == n.Self() && n.isUnregisteredIn(s), p.Alive && p.State.Generation > m.Generation, found.generation > m.Generation:
 			st.Missing += r.Replicas
 		case m.Down: // recorded
-		case found.hasExited && found.generation == m.Generation, seen && !p.Alive && p.State.Generation == m.Generation:
+		case found.hasExited && found.generation == m.Generation, seen && !p.Alive && p.State.Generation >= m.Generation:
 			st.Missing, st.Waiting = st.Missing+r.Replicas, st.Waiting+r.Replicas
 		}
 		st.Nodes = append(st.Nodes, r)

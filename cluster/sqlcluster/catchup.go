@@ -63,11 +63,9 @@ func (t *membership) isCatchingUp(shard int) bool {
 	if r.caughtUp.Load() && votesForItsNode(&s, t.self) {
 		return false
 	}
-	if leader, _ := (directory{t}).Leader(shard); leader != 0 {
-		r.leaderSeen.Store(int64(time.Since(r.opened)))
-	}
-	leaderless := time.Since(r.opened) - time.Duration(r.leaderSeen.Load())
-	return s.Copying || s.Err == nil && leaderless < electionWait
+	leader, _ := directory{t}.Leader(shard)
+	sinceChange := time.Since(r.opened) - time.Duration(r.leaderChanged.Load())
+	return s.Copying || s.Err == nil && (leader != 0 || sinceChange < electionWait)
 }
 
 // votesForItsNode reports whether a replica is a voter, and has fully replaced any earlier replica of its node.

@@ -99,7 +99,8 @@ func (k *keeper) step(v *view) (settled bool, err error) {
 			return false, err
 		}
 	}
-	group := k.replica.Load().Group()
+	r := k.replica.Load()
+	group := r.Group()
 	status := group.Status()
 	if mayDelete(&status, isTarget) {
 		signal(k.wake) // this node may be a target again
@@ -111,6 +112,7 @@ func (k *keeper) step(v *view) (settled bool, err error) {
 	}
 	if status.Leader != k.leader {
 		k.leader = status.Leader
+		r.leaderChanged.Store(int64(time.Since(r.opened)))
 		k.member.Announce()
 	}
 	if !status.Serving {

@@ -22,8 +22,8 @@ type replica struct {
 	opened time.Time
 	engine atomic.Pointer[sqlproxy.Engine] // engine of the most recently assembled directory
 
-	caughtUp   atomic.Bool  // the replica has applied all that was committed before it was opened
-	leaderSeen atomic.Int64 // when CheckCaughtUp last saw a leader, as a time.Duration since the replica was opened
+	caughtUp      atomic.Bool  // the replica has applied all that was committed before it was opened
+	leaderChanged atomic.Int64 // when the group last gained or lost a leader, as a time.Duration since the replica was opened
 }
 
 func (r *replica) Engine() sqlproxy.Engine {
