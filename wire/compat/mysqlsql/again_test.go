@@ -20,6 +20,7 @@ var (
 	// The pattern `unrepeatable` matches the calls that give different results, or that wait, once their digits are
 	// replaced.
 	unrepeatable = regexp.MustCompile(`sleep\(|rand\(|uuid`)
+	joins        = regexp.MustCompile(`join `)
 	literal      = strings.NewReplacer("'", "''", `\`, `\\`)
 )
 
@@ -33,7 +34,13 @@ func TestPlanReuse(t *testing.T) {
 	ours.begin(t)
 	g := &generator{Rand: rand.New(rand.NewPCG(seed, 5))}
 	wrong := 0
+	var earlier []string // the generated statement, with the literals that it has had so far
+	hasOtherPlan := func(text string) bool {
+		explain := func(text string) []string { return ours.ask(t, "explain "+text, "").rows }
+		return slices.ContainsFunc(earlier, func(other string) bool { return !slices.Equal(explain(other), explain(text)) })
+	}
 	same := func(text, again string) bool {
+		defer func() { earlier = append(earlier, text) }()
 		a, b := ours.ask(t, "/**/"+text, ""), ours.ask(t, again, "")
 		a.warnings, b.warnings = sorted(a.warnings), sorted(b.warnings) // other values may make the planner choose another index
 		kind, want, have := a.apart(&b, strings.Contains(text, " order by 1"))
@@ -41,6 +48,10 @@ func TestPlanReuse(t *testing.T) {
 			return true
 		}
 		if kind == "origins" && slices.EqualFunc(a.origins, b.origins, equalExceptGroupFlag) {
+			return true
+		}
+		// Another join order evaluates the conditions for other rows, and so warns about other values.
+		if (kind == "warnings" || kind == "repeats") && joins.MatchString(text) && hasOtherPlan(text) {
 			return true
 		}
 		t.Errorf("%s of %s\n\twant %s\n\thave %s", kind, text, want, have)
@@ -63,6 +74,7 @@ func TestPlanReuse(t *testing.T) {
 			continue
 		}
 		text := s.String()
+		earlier = nil
 		if _, err := ours.Ask("prepare again from '" + literal.Replace(text) + "'"); err == nil {
 			for again := 0; again < 3 && same(text, "execute again"); again++ {
 			}
