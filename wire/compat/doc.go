@@ -26,8 +26,8 @@
 //   - PANDA_COMPAT_BINARY and PANDA_COMPAT_BINARY_1645 name a memcached to test in place of panda's
 //     1.6.18 or 1.6.45 mode. Such a run validates the tests themselves. If only one variable is set, the tests of
 //     the other mode are skipped.
-//   - PANDA_COMPAT_ORACLE_1645 names a memcached 1.6.45 to compare with. Version 1.6.18 is found in
-//     PATH.
+//   - PANDA_COMPAT_ORACLE_1645 names a memcached 1.6.45 to compare with, built with --enable-tls. Version 1.6.18 is
+//     found in PATH.
 //
 // `go test ./wire/compat -run 'Transcript|Watch' -rewrite` records the transcripts from the
 // originals.

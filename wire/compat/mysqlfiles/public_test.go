@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -15,7 +16,8 @@ import (
 )
 
 // TestSakila compares the files of MySQL's example database with the SQL statements that create it. MySQL 5.0 and
-// 5.5.35 wrote the files, which are in the repository of innodb_ruby (spec/data/sakila).
+// 5.5.35 wrote the files, which are in the repository of innodb_ruby (spec/data/sakila). The statements must be those of
+// the same version of the database, in which both members of the staff have a password.
 func TestSakila(t *testing.T) {
 	home := os.Getenv("PANDA_SAKILA")
 	if home == "" {
@@ -63,13 +65,13 @@ func TestSakila(t *testing.T) {
 
 // loadSakila runs the statements that fill a table.
 func loadSakila(s *mysqld.Server, data, table string) {
-	begin := "\nINSERT INTO `" + table + "`"
+	begin := regexp.MustCompile("\nINSERT INTO `?" + table + "`? ")
 	for {
-		at := strings.Index(data, begin)
-		if at < 0 {
+		at := begin.FindStringIndex(data)
+		if at == nil {
 			return
 		}
-		data = data[at+1:]
+		data = data[at[0]+1:]
 		end := strings.Index(data, ";\n")
 		s.Must("%s", data[:end])
 		data = data[end:]
