@@ -73,6 +73,7 @@ type Applier struct {
 	inStatement   bool // the events of a statement have begun, but the statement has not ended
 	started       bool // the current group has work in the session's transaction
 	forwarded     bool // the current group has work in other shards
+	forwardedDDL  bool // the group is irreversible only because of DDL in another shard
 	groupStart    disk.Savepoint
 	state         atomic.Int32
 	marked        bool // the mark of the current group is stored
@@ -100,6 +101,10 @@ func (a *Applier) InGroup() bool { return a.inTransaction || a.inStatement }
 
 // Irreversible reports whether the current group has made a change that Abort cannot undo.
 func (a *Applier) Irreversible() bool { return a.state.Load() == groupIrreversible }
+
+// Repeatable reports whether the caller may apply the current group again after Abort. Another shard stores the position
+// of DDL together with its effect, and so skips a statement that it has already run.
+func (a *Applier) Repeatable() bool { return !a.Irreversible() || a.forwardedDDL }
 
 // SkipCounter returns how many events are still to be skipped.
 func (a *Applier) SkipCounter() uint64 { return a.options.Skip }
@@ -387,6 +392,7 @@ func (a *Applier) BeforeWrite(durable bool) error {
 
 // becomeIrreversible records that Abort cannot undo the current group. It fails if the caller must repeat the group first.
 func (a *Applier) becomeIrreversible() error {
+	a.forwardedDDL = false
 	if a.HasUsedWorkers() { // the transaction must stay repeatable
 		a.rows.queue.hasFailed = true
 		return disk.ErrDeadlock

@@ -43,7 +43,9 @@ func (a *Applier) EventEnd() disk.LogPosition { return a.next }
 
 // BeforeForward records that the current group has work in another shard. That work can be rolled back only together
 // with all groups that wait for the commit.
-func (a *Applier) BeforeForward() { a.forwarded = true }
+func (a *Applier) BeforeForward() {
+	a.forwarded, a.forwardedDDL = true, a.forwardedDDL || a.outcome.isSoleDDL
+}
 
 // errRepeatSingly makes the caller repeat the waiting groups, without workers or with a commit for each.
 var errRepeatSingly = errno.New(errno.LockDeadlock)

@@ -92,6 +92,7 @@ func (a *Applier) runQuery(inspected bool) error {
 	a.outcome = outcome{inspected: inspected}
 	expected := errno.Code(q.ErrorCode)
 	err := a.host.RunQuery(q)
+	a.outcome.isSoleDDL = false
 	actual := &errno.Error{Text: "no error"}
 	if err != nil {
 		actual = a.host.MySQLError(err)
@@ -135,6 +136,7 @@ type outcome struct {
 	deferred  *ast.AlterTable // the statement has not run, and is left to runAlter
 	inspected bool            // runAlter is running the statement
 	done      bool            // the statement has taken effect, now or before a crash
+	isSoleDDL bool            // the running statement is DDL that needs no further statement, and its group was reversible before it
 }
 
 // interruptions are the errors with which a statement stops at an arbitrary row.
@@ -272,6 +274,7 @@ func (a *Applier) beforeDDL(statement ast.Statement) error {
 		return err
 	}
 	a.ranDDL, a.marked = true, true
+	a.outcome.isSoleDDL = !a.Irreversible() && !a.query.addsAutomaticTimestamp(statement)
 	err := a.BeforeWrite(true)
 	if err == nil && isAbandonable(statement) && !a.inTransaction && !a.options.AtomicDDL { // in a cluster, other shards may have run it
 		a.ddl.begin()

@@ -321,3 +321,36 @@ func (c *twoShards) wantTables(want string) {
 		c.home.t.Errorf("the tables have %q, want %q", got, want)
 	}
 }
+
+// The link to shard 1 breaks after that shard has run DDL, before or after the commit of the same group.
+func TestSlaveContinuesAfterDDLInAnotherShard(t *testing.T) {
+	for name, groups := range map[string]struct{ before, transaction []string }{
+		"alone":     {[]string{"CREATE TABLE m SELECT 1 n", "CREATE TABLE t SELECT 0 n", "CREATE TABLE c SELECT 1 n", "RENAME TABLE t TO x, c TO t, x TO c"}, nil},
+		"with rows": {[]string{"CREATE TABLE t SELECT 1 n"}, []string{"CREATE TABLE m (n INT)", "INSERT m VALUES (1)"}}, // as in a log of rows
+	} {
+		for _, arrives := range []bool{false, true} {
+			t.Run(fmt.Sprint(name, ", the commit arrives: ", arrives), func(t *testing.T) {
+				c := startTwoShards(t, groups.before, groups.transaction)
+				var lost sync.Map // the positions whose commit was interrupted
+				c.around = func(_ sql.Purpose, d *sql.Delivery, r *sql.Receiver) (*sql.Receipt, error) {
+					if d.Query != nil || d.Position.Offset == 0 {
+						return r.Send(d)
+					}
+					if _, again := lost.LoadOrStore(d.Position, true); again {
+						return r.Send(d)
+					}
+					if arrives {
+						r.Send(d)
+					}
+					return nil, sql.ErrLinkLost
+				}
+				c.home.ask(startSlave)
+				c.awaitEnd()
+				c.wantTables("1 1")
+				if retries := c.home.slave.Counters().Retries; retries < uint64(len(groups.before)) {
+					t.Errorf("the slave has repeated only %d groups", retries)
+				}
+			})
+		}
+	}
+}

@@ -100,7 +100,7 @@ func (s *Slave) applyRelayLog(ctx context.Context, session Session) *errno.Error
 	}
 	for {
 		err := t.run(ctx)
-		merged, parallel, repeatable, refused := t.merging, t.applier.HasUsedWorkers(), !t.applier.Irreversible(), t.applier.Refused()
+		merged, parallel, repeatable, refused := t.merging, t.applier.HasUsedWorkers(), t.applier.Repeatable(), t.applier.Refused()
 		failed := t.applier.Abort(err)
 		if parallel && ctx.Err() == nil && (failed != nil || !errors.Is(err, errUntil)) {
 			t.noteRepeatedBatch()
