@@ -282,6 +282,7 @@ func (f *forwarder) accept(r *Receipt) error {
 // The method `lose` records that a shard has lost its uncommitted work. It sets an error that makes the slave thread
 // retry.
 func (f *forwarder) lose(number int) {
+	f.session.applier.AfterLostLink()
 	f.lost = clusterError(errno.LockDeadlock, fmt.Sprintf("The leader of shard %d has changed or cannot be reached", number))
 }
 

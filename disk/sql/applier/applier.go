@@ -74,6 +74,7 @@ type Applier struct {
 	started       bool // the current group has work in the session's transaction
 	forwarded     bool // the current group has work in other shards
 	forwardedDDL  bool // the group is irreversible only because of DDL in another shard
+	mayResend     bool // forwardedDDL was true when a link to a shard was lost
 	groupStart    disk.Savepoint
 	state         atomic.Int32
 	marked        bool // the mark of the current group is stored
@@ -102,9 +103,8 @@ func (a *Applier) InGroup() bool { return a.inTransaction || a.inStatement }
 // Irreversible reports whether the current group has made a change that Abort cannot undo.
 func (a *Applier) Irreversible() bool { return a.state.Load() == groupIrreversible }
 
-// Repeatable reports whether the caller may apply the current group again after Abort. Another shard stores the position
-// of DDL together with its effect, and so skips a statement that it has already run.
-func (a *Applier) Repeatable() bool { return !a.Irreversible() || a.forwardedDDL }
+// Repeatable reports whether the caller may apply the current group again after Abort.
+func (a *Applier) Repeatable() bool { return !a.Irreversible() || a.mayResend }
 
 // SkipCounter returns how many events are still to be skipped.
 func (a *Applier) SkipCounter() uint64 { return a.options.Skip }
@@ -262,7 +262,9 @@ func (a *Applier) applyPayload(outer binlog.Header, event []byte, skip bool) err
 		case h.Type == binlog.PayloadEvent || !a.InGroup():
 			return fmt.Errorf("%w: a compressed transaction is not a single group", binlog.ErrCorrupt)
 		case h.Type != binlog.RowsQueryEvent:
-			return a.applyChange(h, event, skip)
+			err := a.applyChange(h, event, skip)
+			a.forwardedDDL = false // the events share one position, so a shard that has stored it would skip them all
+			return err
 		}
 		return nil
 	})
@@ -392,7 +394,7 @@ func (a *Applier) BeforeWrite(durable bool) error {
 
 // becomeIrreversible records that Abort cannot undo the current group. It fails if the caller must repeat the group first.
 func (a *Applier) becomeIrreversible() error {
-	a.forwardedDDL = false
+	a.forwardedDDL, a.mayResend = false, false
 	if a.HasUsedWorkers() { // the transaction must stay repeatable
 		a.rows.queue.hasFailed = true
 		return disk.ErrDeadlock

@@ -47,6 +47,10 @@ func (a *Applier) BeforeForward() {
 	a.forwarded, a.forwardedDDL = true, a.forwardedDDL || a.outcome.isSoleDDL
 }
 
+// AfterLostLink records that the current group fails because a shard cannot be reached. A shard stores the position of DDL
+// together with its effect, and skips the statement the second time. After any other error, the DDL may be incomplete.
+func (a *Applier) AfterLostLink() { a.mayResend = a.forwardedDDL }
+
 // errRepeatSingly makes the caller repeat the waiting groups, without workers or with a commit for each.
 var errRepeatSingly = errno.New(errno.LockDeadlock)
 

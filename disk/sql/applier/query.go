@@ -88,8 +88,8 @@ func (a *Applier) rollBackAsLogged() error {
 // runQuery runs a statement and compares its outcome with the master's. Only runAlter sets `inspected`.
 func (a *Applier) runQuery(inspected bool) error {
 	q := &a.query
+	a.outcome = outcome{inspected: inspected, followsWork: a.inTransaction && a.started}
 	a.startWork()
-	a.outcome = outcome{inspected: inspected}
 	expected := errno.Code(q.ErrorCode)
 	err := a.host.RunQuery(q)
 	a.outcome.isSoleDDL = false
@@ -136,7 +136,9 @@ type outcome struct {
 	deferred  *ast.AlterTable // the statement has not run, and is left to runAlter
 	inspected bool            // runAlter is running the statement
 	done      bool            // the statement has taken effect, now or before a crash
-	isSoleDDL bool            // the running statement is DDL that needs no further statement, and its group was reversible before it
+
+	followsWork bool // the statement is not the first of its transaction, so DDL commits the earlier changes
+	isSoleDDL   bool // the running statement is DDL, and nothing else keeps its group from being repeated
 }
 
 // interruptions are the errors with which a statement stops at an arbitrary row.
@@ -274,7 +276,7 @@ func (a *Applier) beforeDDL(statement ast.Statement) error {
 		return err
 	}
 	a.ranDDL, a.marked = true, true
-	a.outcome.isSoleDDL = !a.Irreversible() && !a.query.addsAutomaticTimestamp(statement)
+	a.outcome.isSoleDDL = !a.Irreversible() && !a.outcome.followsWork && !a.query.addsAutomaticTimestamp(statement)
 	err := a.BeforeWrite(true)
 	if err == nil && isAbandonable(statement) && !a.inTransaction && !a.options.AtomicDDL { // in a cluster, other shards may have run it
 		a.ddl.begin()

@@ -354,3 +354,33 @@ func TestSlaveContinuesAfterDDLInAnotherShard(t *testing.T) {
 		}
 	}
 }
+
+// A group with DDL is repeated only after a lost link, and only if the DDL has not committed earlier rows of the group.
+func TestSlaveDoesNotRepeatDoubtfulDDL(t *testing.T) {
+	for name, c := range map[string]struct {
+		transaction []string
+		failure     error
+	}{
+		"a lock error":        {[]string{"CREATE TABLE t (n INT)"}, disk.ErrDeadlock},
+		"rows before the DDL": {[]string{"INSERT moving.t VALUES (1)", "CREATE TABLE t (n INT)"}, sql.ErrLinkLost},
+	} {
+		t.Run(name, func(t *testing.T) {
+			shards := startTwoShards(t, []string{"CREATE DATABASE moving", "CREATE TABLE moving.t (n INT)"}, c.transaction)
+			var failed atomic.Bool
+			shards.around = func(_ sql.Purpose, d *sql.Delivery, r *sql.Receiver) (*sql.Receipt, error) {
+				receipt, err := r.Send(d)
+				if shards.isLastCommit(d) && !failed.Swap(true) {
+					return nil, c.failure
+				}
+				return receipt, err
+			}
+			shards.home.ask(startSlave)
+			testenv.Await(t, "the slave to stop or to retry", func() bool {
+				return failed.Load() && !shards.home.slave.Running().SQL || shards.home.slave.Counters().Retries > 0
+			})
+			if shards.home.slave.Counters().Retries > 0 {
+				t.Error("the slave has repeated the group")
+			}
+		})
+	}
+}
