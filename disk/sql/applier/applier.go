@@ -263,7 +263,7 @@ func (a *Applier) applyPayload(outer binlog.Header, event []byte, skip bool) err
 			return fmt.Errorf("%w: a compressed transaction is not a single group", binlog.ErrCorrupt)
 		case h.Type != binlog.RowsQueryEvent:
 			err := a.applyChange(h, event, skip)
-			a.forwardedDDL = false // the events share one position, so a shard that has stored it would skip them all
+			a.forwardedDDL, a.mayResend = false, false // the events share one position, so a shard that has stored it would skip them all
 			return err
 		}
 		return nil
