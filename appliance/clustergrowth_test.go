@@ -158,7 +158,7 @@ func (w *writers) spread() string {
 // processes, and checks that they saw no errors.
 func startPymemcache(t *testing.T, addresses ...string) (end func()) {
 	t.Helper()
-	python := filepath.Join("..", ".cache", "peers", "python", "bin", "python")
+	python := filepath.Join(testenv.Root(t), ".cache", "peers", "python", "bin", "python") // Python warns about a path with ".."
 	if _, err := os.Stat(python); err != nil {
 		t.Logf("without pymemcache: %v", err)
 		return func() {}
