@@ -16,6 +16,19 @@ import (
 
 const restartKeys = 300
 
+// launchThreeVoters starts a cluster with three copies. The first node is the only voter for a moment after the joins.
+func launchThreeVoters(t *testing.T) []*clusterProcess {
+	t.Helper()
+	nodes := launchThree(t, "3", "--set", "cluster.level=quorum")
+	for _, n := range nodes {
+		untilWhole(t, n, 3)
+		testenv.Await(t, "three voters", func() bool {
+			return !slices.ContainsFunc(n.standing(t).Nodes, func(m member.NodeStatus) bool { return !m.Voter })
+		})
+	}
+	return nodes
+}
+
 func (p *clusterProcess) setRestartKeys(t *testing.T) {
 	t.Helper()
 	var sets strings.Builder
@@ -56,8 +69,7 @@ func (p *clusterProcess) relaunch(t *testing.T) {
 // The operator asks a node that was not restarted, before gossip can have reported the restart.
 func TestHastyRollingRestartLosesNoKey(t *testing.T) {
 	testenv.LongOnly(t)
-	nodes := launchThree(t, "3", "--set", "cluster.level=quorum")
-	untilWhole(t, nodes[0], 3)
+	nodes := launchThreeVoters(t)
 	nodes[0].setRestartKeys(t)
 	for i := range 12 {
 		nodes[i%3].crash(t)
@@ -70,8 +82,7 @@ func TestHastyRollingRestartLosesNoKey(t *testing.T) {
 // A copy counts from the moment at which the voters record it, even if its node has not learned that yet.
 func TestNewlyRecordedCopyOutlivesTheOthers(t *testing.T) {
 	testenv.LongOnly(t)
-	nodes := launchThree(t, "3", "--set", "cluster.level=quorum")
-	untilWhole(t, nodes[0], 3)
+	nodes := launchThreeVoters(t)
 	for i := range 6 {
 		last, second, third := nodes[i%3], nodes[(i+1)%3], nodes[(i+2)%3]
 		id := last.standing(t).Self
