@@ -23,5 +23,10 @@ func TestMappingIsFrozen(t *testing.T) {
 }
 
 func TestLowerCaseNameIsNotCopied(t *testing.T) {
-	alloctest.Zero(t, "Lower", func() { Lower("größen_2") })
+	const name = "größen_2"
+	var lower string
+	alloctest.Zero(t, "Lower", func() { lower = Lower(name) })
+	if lower != name {
+		t.Errorf("%s has become %s", name, lower)
+	}
 }
