@@ -211,7 +211,9 @@ func (f *forwarder) forwardToAll(q *applier.Statement) error {
 // forward sends the current event to a shard, unless the shard has already committed it.
 func (f *forwarder) forward(number int, d *Delivery) (skipped bool, err error) {
 	a := f.session.applier
-	a.BeforeForward()
+	if err := a.BeforeForward(); err != nil {
+		return false, err
+	}
 	for attempt := 1; f.lost == nil; attempt++ {
 		shard, err := f.open(number)
 		var r *Receipt

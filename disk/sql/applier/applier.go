@@ -71,6 +71,7 @@ type Applier struct {
 
 	inTransaction bool // between BEGIN and its end
 	inStatement   bool // the events of a statement have begun, but the statement has not ended
+	inPayload     bool // the current event is part of a compressed transaction, and shares its position with the others
 	started       bool // the current group has work in the session's transaction
 	forwarded     bool // the current group has work in other shards
 	forwardedDDL  bool // the group is irreversible only because of DDL in another shard
@@ -254,6 +255,8 @@ func (a *Applier) applyRows(h binlog.Header, event []byte, skip bool) (err error
 
 // applyPayload applies a compressed transaction.
 func (a *Applier) applyPayload(outer binlog.Header, event []byte, skip bool) error {
+	a.inPayload = true
+	defer func() { a.inPayload = false }()
 	return a.payload.Read(event, func(event []byte) error {
 		binlog.SetEnd(event, outer.End)
 		switch h, _ := binlog.ParseHeader(event); { // Read has checked it
@@ -262,9 +265,7 @@ func (a *Applier) applyPayload(outer binlog.Header, event []byte, skip bool) err
 		case h.Type == binlog.PayloadEvent || !a.InGroup():
 			return fmt.Errorf("%w: a compressed transaction is not a single group", binlog.ErrCorrupt)
 		case h.Type != binlog.RowsQueryEvent:
-			err := a.applyChange(h, event, skip)
-			a.forwardedDDL, a.mayResend = false, false // the events share one position, so a shard that has stored it would skip them all
-			return err
+			return a.applyChange(h, event, skip)
 		}
 		return nil
 	})

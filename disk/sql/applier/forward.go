@@ -42,9 +42,13 @@ func (f *ForwardedRows) Apply(host RowHost, o RowOptions) error {
 func (a *Applier) EventEnd() disk.LogPosition { return a.next }
 
 // BeforeForward records that the current group has work in another shard. That work can be rolled back only together
-// with all groups that wait for the commit.
-func (a *Applier) BeforeForward() {
+// with all groups that wait for the commit. If it returns an error, the caller must not send the work.
+func (a *Applier) BeforeForward() error {
+	if a.outcome.splitsEvent { // the shard would store the position of the whole transaction, and skip its rows after a failure
+		return errno.New(errno.NotSupportedYet, "replicating DDL within a compressed transaction into a spread database")
+	}
 	a.forwarded, a.forwardedDDL = true, a.forwardedDDL || a.outcome.isSoleDDL
+	return nil
 }
 
 // AfterLostLink records that the current group fails because a shard cannot be reached. A shard stores the position of DDL

@@ -92,7 +92,7 @@ func (a *Applier) runQuery(inspected bool) error {
 	a.startWork()
 	expected := errno.Code(q.ErrorCode)
 	err := a.host.RunQuery(q)
-	a.outcome.isSoleDDL = false
+	a.outcome.isSoleDDL, a.outcome.splitsEvent = false, false
 	actual := &errno.Error{Text: "no error"}
 	if err != nil {
 		actual = a.host.MySQLError(err)
@@ -139,6 +139,7 @@ type outcome struct {
 
 	followsWork bool // the statement is not the first of its transaction, so DDL commits the earlier changes
 	isSoleDDL   bool // the running statement is DDL, and nothing else keeps its group from being repeated
+	splitsEvent bool // the running statement is DDL that commits in the middle of a compressed transaction
 }
 
 // interruptions are the errors with which a statement stops at an arbitrary row.
@@ -277,6 +278,7 @@ func (a *Applier) beforeDDL(statement ast.Statement) error {
 	}
 	a.ranDDL, a.marked = true, true
 	a.outcome.isSoleDDL = !a.Irreversible() && !a.outcome.followsWork && !a.query.addsAutomaticTimestamp(statement)
+	a.outcome.splitsEvent = a.inPayload && a.inTransaction
 	err := a.BeforeWrite(true)
 	if err == nil && isAbandonable(statement) && !a.inTransaction && !a.options.AtomicDDL { // in a cluster, other shards may have run it
 		a.ddl.begin()

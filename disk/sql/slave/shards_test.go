@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -382,5 +383,44 @@ func TestSlaveDoesNotRepeatDoubtfulDDL(t *testing.T) {
 				t.Error("the slave has repeated the group")
 			}
 		})
+	}
+}
+
+// payload logs statements as one transaction in the form of binlog_transaction_compression, with the method "none".
+func (m *masterLog) payload(statements ...string) {
+	var body []byte
+	for _, text := range slices.Concat([]string{"BEGIN"}, statements, []string{"COMMIT"}) {
+		body = binlog.AppendQuery(body, header, &binlog.Query{Schema: "d", Text: []byte(text)})
+	}
+	const twoBytes = 252 // the prefix of a packed integer
+	method, size := []byte{2, 3, twoBytes, 255, 0}, []byte{1, 3, twoBytes, byte(len(body)), byte(len(body) >> 8)}
+	event := slices.Concat(body[:binlog.HeaderSize], method, size, []byte{0}, body)
+	event[4] = byte(binlog.PayloadEvent)
+	binlog.SetSize(event)
+	m.add(binlog.AppendGTID(nil, header, &binlog.GTID{}))
+	m.add(event)
+}
+
+// All events of a compressed transaction have one position. DDL would store it in the shard before the rows arrive.
+func TestCompressedTransactionInAnotherShard(t *testing.T) {
+	c := startTwoShards(t, []string{"CREATE TABLE t SELECT 0 n", "CREATE TABLE m SELECT 0 n"}, nil)
+	c.home.log.payload("UPDATE t SET n = n + 1", "UPDATE m SET n = n + 1")
+	c.home.log.payload("CREATE TABLE created (n INT)", "INSERT created VALUES (1)")
+	var lost sync.Map // the first reply for each position and action
+	c.around = func(_ sql.Purpose, d *sql.Delivery, r *sql.Receiver) (*sql.Receipt, error) {
+		receipt, err := r.Send(d)
+		if _, again := lost.LoadOrStore(fmt.Sprint(d.Position, d.Action), true); !again {
+			return nil, sql.ErrLinkLost
+		}
+		return receipt, err
+	}
+	c.home.ask(startSlave)
+	if _, ok := c.home.slave.WaitFor(disk.LogPosition{File: logName, Offset: c.home.log.end}, hangLimit, nil); ok && c.home.slave.Running().SQL {
+		t.Fatalf("the slave has gone on, and the new table has %s rows", c.target.ask("SELECT COUNT(*) FROM d.created"))
+	}
+	c.wantStoppedThroughFailovers("DDL within a compressed transaction")
+	c.wantTables("1 1")
+	if got := c.target.ask("SELECT COUNT(*) FROM information_schema.TABLES WHERE TABLE_SCHEMA = 'd'"); got != "2" {
+		t.Errorf("the refused group has left %s tables", got)
 	}
 }
