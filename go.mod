@@ -33,7 +33,7 @@ require (
 	golang.org/x/sys v0.51.0
 	golang.org/x/term v0.49.0
 	google.golang.org/protobuf v1.36.12
-	vitess.io/vitess v0.24.5
+	vitess.io/vitess v0.24.6
 )
 
 require (
