@@ -43,6 +43,9 @@ type forwarder struct {
 	shards  map[int]*forwardedShard
 	lost    error // a link was lost with uncommitted work, so every operation fails until the rollback
 
+	event disk.LogPosition // the end of the event that was forwarded last
+	parts map[int]int      // the number of deliveries that each shard has received for that event
+
 	committing sync.Mutex // STOP SLAVE does not interrupt a commit, so that all shards stop at one position
 }
 
@@ -68,7 +71,7 @@ func (r *replicator) Forwarder() applier.Forwarder {
 	if r.session.server.cluster == nil || r.session.replica == nil {
 		return nil
 	}
-	f := &forwarder{session: r, shards: map[int]*forwardedShard{}}
+	f := &forwarder{session: r, shards: map[int]*forwardedShard{}, parts: map[int]int{}}
 	f.ctx, f.cancel = context.WithCancel(r.session.replica.leaderTerm.ctx)
 	r.forwarder.Store(f)
 	return f
@@ -214,6 +217,12 @@ func (f *forwarder) forward(number int, d *Delivery) (skipped bool, err error) {
 	if err := a.BeforeForward(); err != nil {
 		return false, err
 	}
+	if a.EventEnd() != f.event {
+		f.event = a.EventEnd()
+		clear(f.parts)
+	}
+	d.Part = f.parts[number]
+	f.parts[number]++
 	for attempt := 1; f.lost == nil; attempt++ {
 		shard, err := f.open(number)
 		var r *Receipt
@@ -386,6 +395,7 @@ func (f *forwarder) rollBack() {
 		f.rollBackShard(number)
 	}
 	f.lost = nil
+	clear(f.parts)
 }
 
 func (f *forwarder) rollBackShard(number int) {

@@ -74,6 +74,7 @@ type Delivery struct {
 	Query    *applier.Statement
 	File     []byte           // of LOAD DATA
 	Position disk.LogPosition // after the event, in its series
+	Part     int              // numbers the deliveries of one event: a compressed or XA transaction has several
 	Merged   bool             // earlier groups are not committed yet
 
 	Lock       string

@@ -38,6 +38,7 @@ type keptDeliveries map[deliveryKey]keptDelivery
 type deliveryKey struct {
 	action   deliveryAction
 	position disk.LogPosition
+	part     int
 }
 
 type keptDelivery struct {
@@ -64,7 +65,7 @@ func (r *Receiver) receiveOnce(d *Delivery, receipt *Receipt) error {
 		r.term.Store(d.Term)
 		r.run = slaveRun{d.Term, d.Connection}
 	}
-	key := deliveryKey{d.Action, d.Position}
+	key := deliveryKey{d.Action, d.Position, d.Part}
 	if kept, ok := r.kept[key]; ok && !d.Merged {
 		if kept.settled || !r.run.restarts(kept.reported) {
 			receipt.Irreversible, kept.reported = true, r.run

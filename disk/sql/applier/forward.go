@@ -44,8 +44,9 @@ func (a *Applier) EventEnd() disk.LogPosition { return a.next }
 // BeforeForward records that the current group has work in another shard. That work can be rolled back only together
 // with all groups that wait for the commit. If it returns an error, the caller must not send the work.
 func (a *Applier) BeforeForward() error {
-	if a.outcome.splitsEvent { // the shard would store the position of the whole transaction, and skip its rows after a failure
-		return errno.New(errno.NotSupportedYet, "replicating DDL within a compressed transaction into a spread database")
+	if a.outcome.splitsEvent {
+		a.outcome.refusal = errSplitsEvent // slave_skip_errors must not hide it
+		return errSplitsEvent
 	}
 	a.forwarded, a.forwardedDDL = true, a.forwardedDDL || a.outcome.isSoleDDL
 	return nil
@@ -54,6 +55,10 @@ func (a *Applier) BeforeForward() error {
 // AfterLostLink records that the current group fails because a shard cannot be reached. A shard stores the position of DDL
 // together with its effect, and skips the statement the second time. After any other error, the DDL may be incomplete.
 func (a *Applier) AfterLostLink() { a.mayResend = a.forwardedDDL }
+
+// errSplitsEvent refuses DDL that would make another shard commit in the middle of a compressed transaction. The shard
+// would store the position of the whole transaction, and skip the remaining rows.
+var errSplitsEvent = errno.New(errno.NotSupportedYet, "replicating DDL within a compressed transaction into a spread database")
 
 // errRepeatSingly makes the caller repeat the waiting groups, without workers or with a commit for each.
 var errRepeatSingly = errno.New(errno.LockDeadlock)

@@ -257,6 +257,9 @@ func (a *Applier) beforeTemporaryDDL() error {
 // beforeDDL commits the earlier groups together with the DDL statement's mark. The statement would commit those groups
 // implicitly anyway.
 func (a *Applier) beforeDDL(statement ast.Statement) error {
+	if a.outcome.splitsEvent = a.inPayload && a.inTransaction; a.outcome.splitsEvent && a.forwarded {
+		return errSplitsEvent
+	}
 	if a.inDoubt() {
 		if !isRepeatable(statement) {
 			what := fmt.Sprintf("the statement '%.400s'", a.query.Text)
@@ -278,7 +281,6 @@ func (a *Applier) beforeDDL(statement ast.Statement) error {
 	}
 	a.ranDDL, a.marked = true, true
 	a.outcome.isSoleDDL = !a.Irreversible() && !a.outcome.followsWork && !a.query.addsAutomaticTimestamp(statement)
-	a.outcome.splitsEvent = a.inPayload && a.inTransaction
 	err := a.BeforeWrite(true)
 	if err == nil && isAbandonable(statement) && !a.inTransaction && !a.options.AtomicDDL { // in a cluster, other shards may have run it
 		a.ddl.begin()

@@ -401,26 +401,74 @@ func (m *masterLog) payload(statements ...string) {
 	m.add(event)
 }
 
-// All events of a compressed transaction have one position. DDL would store it in the shard before the rows arrive.
-func TestCompressedTransactionInAnotherShard(t *testing.T) {
-	c := startTwoShards(t, []string{"CREATE TABLE t SELECT 0 n", "CREATE TABLE m SELECT 0 n"}, nil)
-	c.home.log.payload("UPDATE t SET n = n + 1", "UPDATE m SET n = n + 1")
-	c.home.log.payload("CREATE TABLE created (n INT)", "INSERT created VALUES (1)")
-	var lost sync.Map // the first reply for each position and action
+// loseFirstReplies makes the first reply to each delivery fail, after the shard has executed the delivery.
+func (c *twoShards) loseFirstReplies() {
+	var seen sync.Map
 	c.around = func(_ sql.Purpose, d *sql.Delivery, r *sql.Receiver) (*sql.Receipt, error) {
 		receipt, err := r.Send(d)
-		if _, again := lost.LoadOrStore(fmt.Sprint(d.Position, d.Action), true); !again {
+		if _, again := seen.LoadOrStore(fmt.Sprint(d.Position, d.Action, d.Part), true); !again {
 			return nil, sql.ErrLinkLost
 		}
 		return receipt, err
 	}
-	c.home.ask(startSlave)
-	if _, ok := c.home.slave.WaitFor(disk.LogPosition{File: logName, Offset: c.home.log.end}, hangLimit, nil); ok && c.home.slave.Running().SQL {
-		t.Fatalf("the slave has gone on, and the new table has %s rows", c.target.ask("SELECT COUNT(*) FROM d.created"))
+}
+
+// All statements of a compressed or XA transaction reach a shard with one position. The shard applies each of them once.
+func TestStatementsThatShareAPosition(t *testing.T) {
+	first, second := "UPDATE m SET n = n + 1", "UPDATE t SET n = n + 1"
+	for name, write := range map[string]func(*masterLog){
+		"compressed":           func(m *masterLog) { m.payload(first, second) },
+		"compressed, twice":    func(m *masterLog) { m.payload("UPDATE m SET n = n + 3", "UPDATE m SET n = n - 2", second) },
+		"after an empty table": func(m *masterLog) { m.payload("CREATE TABLE c (n INT) START TRANSACTION"); m.payload(second, first) },
+		"XA": func(m *masterLog) {
+			for _, text := range []string{"XA START X'61',X'',1", first, second, "XA END X'61',X'',1"} {
+				m.query("%s", text)
+			}
+			prepare := append(binlog.AppendXID(nil, header, 1), make([]byte, 5)...) // the first byte means ONE PHASE
+			prepare[4] = byte(binlog.XAPrepareEvent)
+			binlog.SetSize(prepare)
+			m.add(prepare)
+		},
+	} {
+		for _, engine := range []string{"InnoDB", "MEMORY"} {
+			t.Run(name+", "+engine, func(t *testing.T) {
+				c := startTwoShards(t, []string{"CREATE TABLE t SELECT 0 n", "CREATE TABLE m (n INT) ENGINE=" + engine, "INSERT m VALUES (0)"}, nil)
+				write(c.home.log)
+				c.loseFirstReplies()
+				c.home.ask(startSlave)
+				for range 10 { // a group that has changed a MEMORY table is repeated only by the operator
+					if events, ok := c.home.slave.WaitFor(disk.LogPosition{File: logName, Offset: c.home.log.end}, hangLimit, nil); ok && events >= 0 {
+						break
+					}
+					testenv.Await(t, "the slave to stop", func() bool { return !c.home.slave.Running().SQL })
+					c.home.ask("START SLAVE")
+				}
+				c.awaitEnd()
+				c.wantTables("1 1")
+			})
+		}
 	}
-	c.wantStoppedThroughFailovers("DDL within a compressed transaction")
-	c.wantTables("1 1")
-	if got := c.target.ask("SELECT COUNT(*) FROM information_schema.TABLES WHERE TABLE_SCHEMA = 'd'"); got != "2" {
-		t.Errorf("the refused group has left %s tables", got)
+}
+
+// DDL would make the shard store the position of a compressed transaction before all of its rows have arrived.
+func TestDDLWithinCompressedTransactionIsRefused(t *testing.T) {
+	for name, statements := range map[string][]string{
+		"in the shard":      {"CREATE TABLE created (n INT)", "INSERT created VALUES (1)"},
+		"in the home shard": {"UPDATE t SET n = n + 1", "CREATE TABLE moving.created (n INT)", "UPDATE m SET n = n + 1"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := startTwoShards(t, []string{"CREATE DATABASE moving", "CREATE TABLE t SELECT 0 n", "CREATE TABLE m SELECT 0 n"}, nil)
+			c.home.log.payload(statements...)
+			c.loseFirstReplies()
+			c.home.ask(startSlave)
+			if events, ok := c.home.slave.WaitFor(disk.LogPosition{File: logName, Offset: c.home.log.end}, hangLimit, nil); ok && events >= 0 {
+				t.Fatal("the slave has passed the transaction")
+			}
+			c.wantStoppedThroughFailovers("DDL within a compressed transaction")
+			c.wantTables("0 0")
+			if got := c.target.ask("SELECT COUNT(*) FROM information_schema.TABLES WHERE TABLE_SCHEMA = 'd'"); got != "2" {
+				t.Errorf("the shard has %s tables", got)
+			}
+		})
 	}
 }
