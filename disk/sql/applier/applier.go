@@ -165,6 +165,9 @@ func (a *Applier) Apply(event []byte) error {
 
 // applyCounted applies or skips an event of a group's content.
 func (a *Applier) applyCounted(h binlog.Header, event []byte) (err error) {
+	if h.End == 0 && a.query.FromMariaDB { // MariaDB 11.4 omits positions within a group, but other shards need increasing ones
+		a.next.Offset += uint64(h.Size)
+	}
 	if a.executed {
 		a.inStatement = !a.boundary.IsEnd(event)
 	} else {

@@ -472,3 +472,22 @@ func TestDDLWithinCompressedTransactionIsRefused(t *testing.T) {
 		})
 	}
 }
+
+// MariaDB 11.4 logs CREATE TABLE … SELECT as one group whose inner events have no position.
+func TestGroupWithoutInnerPositions(t *testing.T) {
+	c := startTwoShards(t, []string{"CREATE TABLE t SELECT 1 n"}, nil)
+	log := c.home.log
+	begin := append(binlog.AppendXID(nil, header, 1), 0, 0, 0, 0, 0) // sequence number, domain, flags
+	begin[4] = byte(binlog.MariaGTIDEvent)
+	binlog.SetSize(begin)
+	log.add(begin)
+	for _, text := range []string{"CREATE TABLE m (n INT)", "INSERT m VALUES (1)"} {
+		log.queryWithStatus(text)
+		binlog.SetEnd(log.events[len(log.events)-1], 0)
+	}
+	log.add(binlog.AppendXID(nil, header, 1))
+	c.loseFirstReplies()
+	c.home.ask(startSlave)
+	c.awaitEnd()
+	c.wantTables("1 1")
+}
