@@ -106,8 +106,15 @@ func TestAlterOfNewerMaster(t *testing.T) {
 // finish runs the slave to the end of the log. If an error stops the slave earlier, finish returns that error.
 func (n *node) finish() string {
 	n.run("START SLAVE")
-	n.slave.WaitFor(disk.LogPosition{File: logName, Offset: n.log.end}, hangLimit, nil)
-	return n.status("Last_SQL_Error").(string)
+	for { // a test that recovers a copy at each sync may need more than hangLimit in all
+		before := n.position()
+		if events, running := n.slave.WaitFor(disk.LogPosition{File: logName, Offset: n.log.end}, hangLimit, nil); !running || events >= 0 {
+			return n.status("Last_SQL_Error").(string)
+		}
+		if n.position() == before {
+			return fmt.Sprint("the slave hangs at ", before)
+		}
+	}
 }
 
 func TestNewerMasterWithSpecialTables(t *testing.T) {
