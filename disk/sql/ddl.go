@@ -920,26 +920,14 @@ func (s schemaChange) renameFiles(source *planner.Source, schema, name string) e
 	if err != nil {
 		return err
 	}
-	renamed := *source.Table
-	renamed.Schema, renamed.Name, renamed.Path = schema, name, ""
 	for i := range triggers { // a trigger's text names its table
-		if t, err := s.compileTrigger(triggers[i], &planner.Source{Schema: renamed.Schema, Name: renamed.Name, Table: source.Table}); err == nil {
+		if t, err := s.compileTrigger(triggers[i], &planner.Source{Schema: schema, Name: name, Table: source.Table}); err == nil {
 			triggers[i] = t.Trigger
 		}
 	}
-	tables := s.server.tables
-	err = tables.Dir.MoveTriggers(fileNameOf(source), datadir.Name{Schema: schema, Table: name, Path: datadir.PathOf(schema, name)}, triggers, func() error {
-		err := s.withoutCascades(func() error {
-			return tables.Redefine(source, func() error { return tables.Dir.Rename(source.Table, &renamed) })
-		}, source)
-		if err == nil {
-			tables.RenameMemoryTable(source.Table, &renamed)
-			tables.EvictMergeTablesOf(schema, name) // cached MERGE tables were opened without this table
-		}
-		return err
-	})
+	err = s.withoutCascades(func() error { return s.server.tables.Rename(source, schema, name, triggers) }, source)
 	if errors.Is(err, disk.ErrDuplicateForeignKey) { // MySQL reports this as an existing table
-		return errno.New(errno.TableExistsError, "./"+datadir.PathOf(renamed.Schema, renamed.Name))
+		return errno.New(errno.TableExistsError, "./"+datadir.PathOf(schema, name))
 	}
 	return s.noteStep(definitionStep{Action: stepRename, Schema: source.Schema, Name: source.Name, ToSchema: schema, ToName: name}, err)
 }

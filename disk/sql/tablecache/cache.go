@@ -318,8 +318,28 @@ func (t *Cache) Replace(old, by *planner.Source, replace func(old, by *disk.Tabl
 		renamed := *by.Table
 		renamed.Name, renamed.Path = old.Name, old.Table.Path
 		t.DropMemoryTable(renamed.Path)
-		t.RenameMemoryTable(by.Table, &renamed)
+		t.renameMemoryTable(by.Table, &renamed)
 		return nil
+	})
+}
+
+// Rename gives a table an unused name, and stores `triggers` there. No session can open either name meanwhile: a reader
+// without a lock would cache the table before its triggers and its MEMORY rows have followed.
+func (t *Cache) Rename(source *planner.Source, schema, name string, triggers []frm.Trigger) error {
+	from := datadir.Name{Schema: source.Schema, Table: source.Name, Path: source.Table.Path}
+	to := datadir.Name{Schema: schema, Table: name, Path: datadir.PathOf(schema, name)}
+	renamed := *source.Table
+	renamed.Schema, renamed.Name, renamed.Path = schema, name, ""
+	move := func() error {
+		err := t.Dir.Rename(source.Table, &renamed)
+		if err == nil {
+			t.renameMemoryTable(source.Table, &renamed)
+			t.EvictMergeTablesOf(schema, name) // cached MERGE tables were opened without this table
+		}
+		return err
+	}
+	return t.Redefine(source, func() error {
+		return t.redefine(schema, name, to.Path, func() error { return t.Dir.MoveTriggers(from, to, triggers, move) })
 	})
 }
 
@@ -442,8 +462,8 @@ func NamesWithChildren(source *planner.Source) []string {
 	return names
 }
 
-// RenameMemoryTable keeps the rows of a MEMORY table under its new name.
-func (t *Cache) RenameMemoryTable(from, to *disk.Table) {
+// renameMemoryTable keeps the rows of a MEMORY table under its new name.
+func (t *Cache) renameMemoryTable(from, to *disk.Table) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if m := t.memory[from.Path]; m != nil {
