@@ -112,7 +112,7 @@ func (n *node) finish() string {
 			return n.status("Last_SQL_Error").(string)
 		}
 		if n.position() == before {
-			return fmt.Sprint("the slave hangs at ", before)
+			n.t.Fatal("the slave hangs at ", before)
 		}
 	}
 }
