@@ -162,6 +162,7 @@ func failPowerInBatches(t *testing.T, log generatedLog) {
 		})
 		return nil
 	})
+	defer files.Before(nil) // finish can end the test, and the hook must not start a subtest during the cleanup
 	expectSame(t, "the error", n.finish(), "")
 	files.Before(nil)
 	mu.Lock()
