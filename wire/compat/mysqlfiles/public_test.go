@@ -27,6 +27,7 @@ func TestSakila(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	statements := strings.ReplaceAll(string(data), "\r\n", "\n")
 	compared := 0
 	for _, version := range []string{"5.0", "compact", "redundant"} {
 		d, err := datadir.Open(filepath.Join(home, "spec", "data", "sakila", version), datadir.Options{Force: true})
@@ -50,7 +51,7 @@ func TestSakila(t *testing.T) {
 				continue
 			}
 			s.Must("%s", frm.AppendCreate(nil, table, nil))
-			loadSakila(s, string(data), n.Table)
+			loadSakila(s, statements, n.Table)
 			compareSakila(t, rows, s.Query("select * from "+n.Table+" order by 1, 2"))
 			compared++
 			rows.Close()
