@@ -2,7 +2,6 @@ package compat
 
 import (
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 )
@@ -101,15 +100,6 @@ var allowances = []allowance{
 		},
 		parting: true,
 	},
-	{
-		name: "token as length",
-		reason: "If a cas command lacks an argument, its CAS token takes the place of the value's length. The servers' " +
-			"tokens differ, so each skips a different number of bytes.",
-		holds: func(b burst, _, _ answer) bool {
-			return slices.ContainsFunc(b.commands, hasTokenAsLength)
-		},
-		parting: true,
-	},
 }
 
 const (
@@ -147,14 +137,6 @@ func tokenWithI(b burst) bool {
 		}
 	}
 	return false
-}
-
-// hasTokenAsLength reports whether a cas command has a CAS token in place of the value's length.
-func hasTokenAsLength(c command) bool {
-	text, _ := c.(line)
-	first, _, _ := strings.Cut(string(text), "\n")
-	words := strings.Fields(first)
-	return len(words) > 4 && words[0] == "cas" && tokenPlace.MatchString(words[4])
 }
 
 // agree compares the answers to a burst. It returns the allowance that was needed, if any.
@@ -253,7 +235,4 @@ func TestAllowances(t *testing.T) {
 	check("order of tokens", invalidate, answer{"HD\r\n", answered}, answer{"EX\r\n", answered})
 	check("order of tokens", texts("ms a 1 I q C\x1f0;\r\nx\r\n"), answer{"", answered}, answer{"EX\r\n", answered})
 	check("different", texts("ms a 1 C\x1f0;\r\nx\r\n"), answer{"HD\r\n", answered}, answer{"EX\r\n", answered})
-
-	check("token as length", texts("cas a  0 1 \x1f0;\r\nx\r\n"), answer{"a\n", answered}, answer{"b\n", answered})
-	check("different", texts("cas a 0 0 1 \x1f0;\r\nx\r\n"), answer{"a\n", answered}, answer{"b\n", answered})
 }

@@ -152,7 +152,7 @@ func play(t *testing.T, s *server, script script, prefix string) (answers []answ
 		known := &m
 		if end != answered { // the reply is cut off at a random point, so do not record its CAS tokens
 			known = m.clone()
-			clearAborted(t, s, b)
+			clearAborted(t, s)
 		}
 		text := known.mask(reply)
 		if b.binary {
@@ -167,12 +167,9 @@ func play(t *testing.T, s *server, script script, prefix string) (answers []answ
 }
 
 // clearAborted removes the traces that memcached 1.6.45 keeps of a connection that ended within a burst.
-func clearAborted(t *testing.T, s *server, b burst) {
-	if b.binary {
-		// The next connection would give the CAS token of the last binary reply to another item. A noop clears the token.
-		converse(t, s, binaryEnd, nil, 0)
-		return
-	}
+func clearAborted(t *testing.T, s *server) {
+	// The next connection would give the aborted one's last CAS token to another item. A binary noop clears the token.
+	converse(t, s, binaryEnd, nil, 0)
 	// cmd_set includes a value that never arrived. Panda, like 1.6.18, counts a value when it is complete.
 	converse(t, s, textEnd, []byte("stats reset\r\n"), 0)
 }

@@ -152,13 +152,16 @@ func (g generator) command() string {
 		text = g.mutate(text)
 	}
 	// A server may take a displaced CAS token for a key or a value, and each server issues its own tokens.
-	if mutated || withoutKey.MatchString(text) {
+	if mutated || withoutKey.MatchString(text) || tokenAsLength.MatchString(text) {
 		text = withTokens(text, nil)
 	}
 	return text
 }
 
 var withoutKey = regexp.MustCompile(`^\w+  `)
+
+// tokenAsLength matches a cas command that lacks an argument, so that its CAS token is read as the value's length.
+var tokenAsLength = regexp.MustCompile("^ *cas( +[^ \n]+){3} +\x1f")
 
 func (g generator) text() string {
 	switch n := g.IntN(100); {
