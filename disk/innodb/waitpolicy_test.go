@@ -39,17 +39,27 @@ func TestEachJobIsTakenOnce(t *testing.T) {
 		x.commit()
 		var taken [firstJob + jobs]atomic.Int32
 		var workers sync.WaitGroup
+		// A transaction releases its locks one at a time, so a row can be free while its index entry is still locked. A delete
+		// would wait for that entry, and therefore must not overlap the end of another transaction.
+		var ending sync.RWMutex
 		for _, s := range scans {
 			workers.Go(func() {
 				for n := 0; ; n++ {
 					p := g.begin(level)
 					p.NoWait = true // no step of a worker may block
 					row, err := p.takeJob(s)
+					end := p.Rollback
 					if runtime.Gosched(); row != nil && n%7 != 0 {
 						taken[disk.FormIndex.Int(row.Values[0])].Add(1)
-						err = errors.Join(p.Delete(g.r, row), p.Commit())
+						ending.Lock()
+						err = p.Delete(g.r, row)
+						ending.Unlock()
+						end = p.Commit
 					}
-					if err = errors.Join(err, p.Rollback()); err != nil {
+					ending.RLock()
+					err = errors.Join(err, end())
+					ending.RUnlock()
+					if err != nil {
 						t.Errorf("level %d, scan %+v: %v", level, s, err)
 					}
 					if row == nil || err != nil {
