@@ -55,6 +55,10 @@ func readSuiteList(t *testing.T) (files []suiteFile) {
 var slowSuiteFiles = strings.Fields(`00-startup binary binary-extstore chunked-extstore chunked-items extstore extstore-buckets extstore-jbod
 	getset idle-timeout issue_163 item_size_max lru-crawler lru-maintainer maxconns restart watcher`)
 
+// racySuiteFile schedules a flush that takes effect when the next second begins, and expects to read an item before then.
+// It fails if that second begins between its requests, so it gets a second attempt.
+const racySuiteFile = "flush-all"
+
 // TestSuite runs memcached's own tests, unchanged, against panda. A file passes if it runs all its planned assertions,
 // and none of them fails or is skipped. The long tier also runs the files that need not pass, and prints their results.
 func TestSuite(t *testing.T) {
@@ -76,6 +80,10 @@ func TestSuite(t *testing.T) {
 			}
 			t.Parallel()
 			result := runSuiteFile(t, perl, work, file)
+			if !result.passed() && file.name == racySuiteFile {
+				t.Logf("first attempt: %s\n%s", result.summary(), result.tail())
+				result = runSuiteFile(t, perl, work, file)
+			}
 			switch {
 			case file.standing != "pass":
 				t.Logf("%s (%s): %s", file.standing, file.reason, result.summary())
