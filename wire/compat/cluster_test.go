@@ -86,16 +86,24 @@ func TestClusterSuite(t *testing.T) {
 	nodes, _ := startNodes(t)
 	for i, name := range strings.Fields(clusterFiles) {
 		t.Run(name, func(t *testing.T) {
-			c := nodes[0].client(t)
-			c.send("flush_all\r\n")
-			c.expect("OK\r\n")
-			command := exec.Command(perl, filepath.Join("own", name+".t"))
-			command.Dir = work
-			command.Env = append(suiteEnvironment(t, name), "T_MEMD_USE_DAEMON="+nodes[i%len(nodes)].address)
-			began := time.Now()
-			text, err := run(t, command, suiteLimit)
-			r := parseTAP(text)
-			if r.err, r.took = err, time.Since(began); !r.passed() {
+			attempt := func() suiteResult {
+				c := nodes[0].client(t)
+				c.send("flush_all\r\n")
+				c.expect("OK\r\n")
+				command := exec.Command(perl, filepath.Join("own", name+".t"))
+				command.Dir = work
+				command.Env = append(suiteEnvironment(t, name), "T_MEMD_USE_DAEMON="+nodes[i%len(nodes)].address)
+				began := time.Now()
+				text, err := run(t, command, suiteLimit)
+				r := parseTAP(text)
+				r.err, r.took = err, time.Since(began)
+				return r
+			}
+			r := attempt()
+			if r.racedWithFlush() {
+				r = attempt()
+			}
+			if !r.passed() {
 				t.Errorf("%s\n%s", r.summary(), r.tail())
 			}
 		})

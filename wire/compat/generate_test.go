@@ -89,12 +89,12 @@ func (g generator) textBurst() burst {
 	case 0, 1:
 		return texts(g.longLine())
 	case 2:
-		return texts(g.of("get ", "gets ", "gat 0 ")+g.of("", keyPrefix+"a ")+strings.Repeat("K", 251+g.IntN(20))+g.eol(), g.text())
+		return texts(g.of("get ", "gets ", "gat 0 ")+g.of("", keyPrefix+"a ")+strings.Repeat("K", 251+g.IntN(20))+g.eol(), fixDisplacedTokens(g.text()))
 	case 3:
 		return texts(g.of("mg - q", "mg - v", "version", "delete "+keyPrefix+"a noreply") + "\r\nlru_crawler " +
 			g.of("metadump all", "metadump hash", "metadump 1", "metadump x", "mgdump all", "mgdump hash") + "\r\n")
 	case 4:
-		return texts(g.of("GET / HTTP/1.1", "foo HTTP/1.0", "get HTTP/", "a HTTP/1.1 b")+g.eol(), g.text())
+		return texts(g.of("GET / HTTP/1.1", "foo HTTP/1.0", "get HTTP/", "a HTTP/1.1 b")+g.eol(), fixDisplacedTokens(g.text()))
 	}
 	var b burst
 	read := false
@@ -147,13 +147,17 @@ var undamaged = regexp.MustCompile(`^(stats|lru_crawler|slabs)`)
 
 func (g generator) command() string {
 	text := g.text()
-	mutated := g.often(4) && !undamaged.MatchString(text)
-	if mutated {
-		text = g.mutate(text)
+	if g.often(4) && !undamaged.MatchString(text) {
+		return withTokens(g.mutate(text), nil) // the damage may displace a token
 	}
-	// A server may take a displaced CAS token for a key or a value, and each server issues its own tokens.
-	if mutated || withoutKey.MatchString(text) || tokenAsLength.MatchString(text) {
-		text = withTokens(text, nil)
+	return fixDisplacedTokens(text)
+}
+
+// fixDisplacedTokens replaces a command's CAS tokens with constants if a server would take one of them for a key, a value
+// or a length. Each server issues its own tokens, so the two would otherwise get different commands.
+func fixDisplacedTokens(text string) string {
+	if withoutKey.MatchString(text) || tokenAsLength.MatchString(text) {
+		return withTokens(text, nil)
 	}
 	return text
 }

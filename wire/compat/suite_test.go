@@ -55,10 +55,6 @@ func readSuiteList(t *testing.T) (files []suiteFile) {
 var slowSuiteFiles = strings.Fields(`00-startup binary binary-extstore chunked-extstore chunked-items extstore extstore-buckets extstore-jbod
 	getset idle-timeout issue_163 item_size_max lru-crawler lru-maintainer maxconns restart watcher`)
 
-// racySuiteFile schedules a flush that takes effect when the next second begins, and expects to read an item before then.
-// It fails if that second begins between its requests, so it gets a second attempt.
-const racySuiteFile = "flush-all"
-
 // TestSuite runs memcached's own tests, unchanged, against panda. A file passes if it runs all its planned assertions,
 // and none of them fails or is skipped. The long tier also runs the files that need not pass, and prints their results.
 func TestSuite(t *testing.T) {
@@ -80,8 +76,7 @@ func TestSuite(t *testing.T) {
 			}
 			t.Parallel()
 			result := runSuiteFile(t, perl, work, file)
-			if !result.passed() && file.name == racySuiteFile {
-				t.Logf("first attempt: %s\n%s", result.summary(), result.tail())
+			if result.racedWithFlush() {
 				result = runSuiteFile(t, perl, work, file)
 			}
 			switch {
@@ -225,6 +220,12 @@ func runSuiteFile(t *testing.T, perl, work string, file suiteFile) suiteResult {
 
 func (r suiteResult) passed() bool {
 	return r.err == nil && r.planned > 0 && r.succeeded == r.planned && r.failed == 0 && len(r.skipped) == 0
+}
+
+// racedWithFlush reports whether the only failure is the one that flush-all.t can have by chance. That file schedules a
+// flush that takes effect when the next second begins, and expects to read an item before then.
+func (r suiteResult) racedWithFlush() bool {
+	return r.failed == 1 && r.succeeded == r.planned-1 && strings.Contains(r.output, "not ok 13 - foo == '1234'\n")
 }
 
 func (r suiteResult) summary() string {
