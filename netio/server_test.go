@@ -200,7 +200,14 @@ func TestLimitRejects(t *testing.T) {
 	}
 	first.Close()
 	testenv.Await(t, "one connection to close", func() bool { return connections(s) == 1 })
-	expect(t, dial(t, "tcp", addr), "c\n")
+	// The rejected connection counts until its descriptor is closed, which can be after its client has read the message.
+	testenv.Await(t, "a new connection to be served", func() bool {
+		c := dial(t, "tcp", addr)
+		defer c.Close()
+		_, _ = io.WriteString(c, "c\n") // a rejected connection may already be closed
+		got, _ := bufio.NewReader(c).ReadString('\n')
+		return got == "c\n"
+	})
 }
 
 func TestLimitWaits(t *testing.T) {
