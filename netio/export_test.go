@@ -11,3 +11,6 @@ func (s *Server) LeavePatiently(ctx context.Context) error {
 	s.leaveMax = time.Hour
 	return s.Leave(ctx)
 }
+
+// Descriptors returns the number of open connections, including those that are being rejected.
+func (s *Server) Descriptors() int64 { return s.conns.Load() }

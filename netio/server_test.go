@@ -198,16 +198,11 @@ func TestLimitRejects(t *testing.T) {
 	if got := s.Transport(); got.RejectedConnections != 1 || got.CurrentConnections != 2 || got.TotalConnections != 2 || got.AcceptingPaused {
 		t.Errorf("transport %+v", got)
 	}
+	// The rejected connection counts until its descriptor is closed, which can be after its client has read the message.
+	testenv.Await(t, "the rejected connection to close", func() bool { return s.Descriptors() == 2 })
 	first.Close()
 	testenv.Await(t, "one connection to close", func() bool { return connections(s) == 1 })
-	// The rejected connection counts until its descriptor is closed, which can be after its client has read the message.
-	testenv.Await(t, "a new connection to be served", func() bool {
-		c := dial(t, "tcp", addr)
-		defer c.Close()
-		_, _ = io.WriteString(c, "c\n") // a rejected connection may already be closed
-		got, _ := bufio.NewReader(c).ReadString('\n')
-		return got == "c\n"
-	})
+	expect(t, dial(t, "tcp", addr), "c\n")
 }
 
 func TestLimitWaits(t *testing.T) {

@@ -101,6 +101,7 @@ func TestClusterSuite(t *testing.T) {
 			}
 			r := attempt()
 			if r.racedWithFlush() {
+				t.Logf("first attempt: %s", r.tail())
 				r = attempt()
 			}
 			if !r.passed() {

@@ -2,6 +2,7 @@ package compat
 
 import (
 	"bufio"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -77,6 +78,7 @@ func TestSuite(t *testing.T) {
 			t.Parallel()
 			result := runSuiteFile(t, perl, work, file)
 			if result.racedWithFlush() {
+				t.Logf("first attempt: %s", result.tail())
 				result = runSuiteFile(t, perl, work, file)
 			}
 			switch {
@@ -225,7 +227,10 @@ func (r suiteResult) passed() bool {
 // racedWithFlush reports whether the only failure is the one that flush-all.t can have by chance. That file schedules a
 // flush that takes effect when the next second begins, and expects to read an item before then.
 func (r suiteResult) racedWithFlush() bool {
-	return r.failed == 1 && r.succeeded == r.planned-1 && strings.Contains(r.output, "not ok 13 - foo == '1234'\n")
+	exit, exited := errors.AsType[*exec.ExitError](r.err)
+	return exited && exit.ExitCode() == 1 && confession(r.output) == "" &&
+		r.failed == 1 && r.succeeded == r.planned-1 && len(r.skipped) == 0 &&
+		strings.Contains(r.output, "not ok 13 - foo == '1234'\n") && strings.Contains(r.output, "got: 'END")
 }
 
 func (r suiteResult) summary() string {
