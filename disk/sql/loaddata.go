@@ -199,15 +199,24 @@ func (s fileTransfer) planLoading(p *planner.Planner, q *ast.LoadData) (*dml.Loa
 	return l, target.Table.Source, err
 }
 
-// readLoadFile reads the input of LOAD DATA from the client or from the server's file system.
+// readLoadFile reads the input of LOAD DATA from a log, from the client or from the server's file system.
+//
+// A byte order mark is removed before the file is logged, and a logged file is loaded whole. Master and slave therefore
+// store the same rows, also if one of them is MySQL, which does not know the mark.
 func (s fileTransfer) readLoadFile(l *dml.LoadData, q *ast.LoadData, out Output) error {
+	load := func(file io.Reader, skipMark bool) error {
+		if skipMark {
+			file = rowfile.SkipByteOrderMark(file)
+		}
+		return l.Load(s.session.loggedFile(file))
+	}
 	if r := s.session.client.replicator; r != nil && r.loadFile != nil {
-		return l.Load(s.session.loggedFile(r.loadFile))
+		return load(r.loadFile, r.running.FromRC1 && l.IsText()) // release 1.0.0-rc1 logged the mark that it skipped
 	}
 	if q.Local {
 		file := newClientFile(out, q.File)
 		defer file.stop()
-		return l.Load(s.session.loggedFile(file))
+		return load(file, l.BeginsWithText())
 	}
 	at, err := s.resolveFilePath(q.File)
 	if err != nil {
@@ -219,7 +228,7 @@ func (s fileTransfer) readLoadFile(l *dml.LoadData, q *ast.LoadData, out Output)
 		return err
 	}
 	defer file.Close()
-	return l.Load(s.session.loggedFile(file))
+	return load(file, l.BeginsWithText())
 }
 
 // A clientFile reads the file of LOAD DATA LOCAL from the packets in which the client sends it.

@@ -162,7 +162,7 @@ func (r *Replayer) Apply(event []byte) error {
 	}
 	if h := r.host; err == nil && !h.options.Settings.Complete && binlog.TypeOfEvent(event) == binlog.FormatEvent {
 		f, _ := binlog.ParseFormat(event) // the applier has checked it
-		h.replaysRC1 = !f.IsForeign() && f.Origin.Settings == ""
+		h.replaysRC1 = f.IsFromRC1()
 	}
 	if r.host.refusal != nil {
 		err = r.host.refusal

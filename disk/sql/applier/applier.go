@@ -290,8 +290,11 @@ func (a *Applier) applyRotate(event []byte) (err error) {
 // rolled back any transaction whose end it did not write.
 func (a *Applier) applyFormat(event []byte) error {
 	f, err := binlog.ParseFormat(event)
-	if err != nil || f.Created == 0 {
+	if err != nil {
 		return err
+	}
+	if a.query.FromRC1 = f.IsFromRC1(); f.Created == 0 {
+		return nil
 	}
 	if err := a.abandonGroup(); err != nil {
 		return err

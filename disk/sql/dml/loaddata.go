@@ -131,6 +131,22 @@ func (l *LoadData) Info() string {
 	return fmt.Sprintf("Records: %d  Deleted: %d  Skipped: %d  Warnings: %d", l.Records, deleted, skipped, l.WarningCount)
 }
 
+// IsText reports whether the file has a character set other than binary.
+func (l *LoadData) IsText() bool { return l.format.Charset != collation.Binary }
+
+// BeginsWithText reports whether the file's first bytes are text, and so may be a byte order mark. The value of a binary
+// column can begin with the same bytes, and INTO OUTFILE writes them unchanged.
+func (l *LoadData) BeginsWithText() bool {
+	if !l.IsText() || l.load.XML || l.load.Skip > 0 || len(l.fields) == 0 || l.fields[0].column < 0 {
+		return l.IsText()
+	}
+	c := &l.table.Columns[l.fields[0].column]
+	if c.Type.IsString() && c.Type != disk.TypeJSON && !c.IsText() {
+		return l.format.Enclosed()
+	}
+	return c.Type != disk.TypeBit
+}
+
 // Load inserts the rows of a file.
 func (l *LoadData) Load(r io.Reader) (err error) {
 	defer l.applyStrictError(&err)

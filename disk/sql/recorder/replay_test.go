@@ -282,6 +282,32 @@ func TestReplayOfAClusterSubstitutesInnoDB(t *testing.T) {
 	}
 }
 
+// Release 1.0.0-rc1 skipped a byte order mark and logged it. Every other master has loaded all that it logged.
+func TestReplayOfByteOrderMarkFollowsTheMaster(t *testing.T) {
+	s := start(t, diotest.New())
+	c := connect(t, s.Server, "test")
+	must(t, c, "CREATE TABLE t (name TEXT CHARSET latin1)")
+	replayer, err := s.NewReplayer(sql.ReplayOptions{Settings: s.ReplaySettings()})
+	if err != nil {
+		t.Fatal(err)
+	}
+	const verb, source = "LOAD DATA", " INFILE 'f' INTO"
+	h := binlog.Header{ServerID: 2}
+	q := &binlog.Query{Schema: "test", Text: []byte(verb + source + " TABLE t CHARACTER SET latin1 (name)")}
+	load := binlog.Load{FileID: 1, NameStart: uint32(len(verb)), NameEnd: uint32(len(verb + source))}
+	rc1, mysql := binlog.AppendFormat(nil, h, "5.5.62-panda-log", 0), binlog.AppendFormat(nil, h, "5.5.9-log", 0)
+	for _, format := range [][]byte{rc1, mysql, rc1, s.BinaryLog().FileHead(false, s.BinaryLog().LoggedGTIDs())} {
+		err = errors.Join(err, replayer.Apply(format), replayer.Apply(binlog.AppendBeginLoad(nil, h, load.FileID, []byte("\ufeffa\n"))),
+			replayer.Apply(binlog.AppendExecuteLoad(nil, h, q, load)))
+	}
+	if err = errors.Join(err, replayer.Close()); err != nil {
+		t.Fatal(err)
+	}
+	if have := sqltest.Run(c, "SELECT HEX(name) v FROM t"); have != "v\n61\nEFBBBF61\n61\nEFBBBF61\n" {
+		t.Error(have)
+	}
+}
+
 func TestDefinitionsOfRC1KeepTheirResults(t *testing.T) {
 	old, current := sql.ReplaySettings{DefaultEngine: "InnoDB"}, sql.ReplaySettings{DefaultEngine: "InnoDB", Complete: true}
 	for name, o := range map[string]sql.ReplayOptions{

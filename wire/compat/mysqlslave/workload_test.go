@@ -167,7 +167,8 @@ var conflicts = []int{1205, 1213, 1146, 1060, 1091, 1062, 1452, 1054, 1136}
 func write(t *testing.T, master *node, seed uint64, steps int, m mix, meanwhile func()) {
 	const writers = 4
 	loadFile := filepath.Join(t.TempDir(), "rows.csv")
-	if err := os.WriteFile(loadFile, []byte("1,één\n2,\\N\n3,"+strings.Repeat("x", 20)+"\n"), 0o644); err != nil {
+	// Panda skips the byte order mark and MySQL does not, but a slave must store its master's rows.
+	if err := os.WriteFile(loadFile, []byte("\ufeff1,één\n2,\\N\n3,"+strings.Repeat("x", 20)+"\n"), 0o644); err != nil {
 		t.Fatal(err)
 	}
 	var group sync.WaitGroup

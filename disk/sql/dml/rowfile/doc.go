@@ -5,7 +5,8 @@
 // format, and offers the checks on a file's path and permissions (Open, IsInsideDir).
 //
 // A Format holds the FIELDS and LINES options with their defaults. A Writer turns rows into lines.
-// A Reader splits lines into Fields, each of which is a string or NULL.
+// A Reader splits lines into Fields, each of which is a string or NULL. It treats a byte order mark
+// as data; see SkipByteOrderMark.
 //
 // If a Format has an escape character, a Reader returns exactly the values that a Writer with the
 // same Format wrote.

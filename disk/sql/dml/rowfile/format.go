@@ -45,5 +45,8 @@ func (f Format) ForReading() (*Format, error) {
 	return &f, nil
 }
 
+// Enclosed reports whether a Writer puts strings in quotes.
+func (f *Format) Enclosed() bool { return len(f.quote) > 0 }
+
 // Fixed reports whether fields are delimited by their widths alone.
 func (f *Format) Fixed() bool { return len(f.fieldEnd) == 0 && len(f.quote) == 0 }

@@ -3,7 +3,6 @@ package rowfile
 import (
 	"bufio"
 	"bytes"
-	"errors"
 	"fmt"
 	"io"
 	"strings"
@@ -30,11 +29,7 @@ type input struct {
 const bufferSize = 64 << 10
 
 func newInput(r io.Reader, charset uint16) input {
-	in := input{file: bufio.NewReaderSize(r, bufferSize), text: []byte{}, multibyte: multibyteCharset(charset)}
-	if charset != collation.Binary {
-		in.skipByteOrderMark()
-	}
-	return in
+	return input{file: bufio.NewReaderSize(r, bufferSize), text: []byte{}, multibyte: multibyteCharset(charset)}
 }
 
 // multibyteCharset returns a collation's character set if the later bytes of its characters can look like ASCII.
@@ -44,17 +39,6 @@ func multibyteCharset(id uint16) *collation.Charset {
 		return collation.CharsetOf(id)
 	}
 	return nil
-}
-
-// ErrUTF16 is the error for a file that starts with the byte order mark of UTF-16.
-var ErrUTF16 = errors.New("the file is in UTF-16; save it as UTF-8")
-
-// skipByteOrderMark skips the mark that editors and spreadsheets put before UTF-8, and refuses UTF-16.
-func (in *input) skipByteOrderMark() {
-	if in.accept([]byte("\xff\xfe")) || in.accept([]byte("\xfe\xff")) {
-		in.ahead, in.ended, in.err = nil, true, ErrUTF16
-	}
-	in.accept([]byte("\xef\xbb\xbf"))
 }
 
 // Err is the error that ended the input early.

@@ -50,25 +50,3 @@ func TestOnlyUnquotedNullIsNull(t *testing.T) {
 		t.Errorf("%v", fields)
 	}
 }
-
-func TestByteOrderMark(t *testing.T) {
-	for _, c := range []struct {
-		file, charset, want string
-		err                 error
-	}{
-		{"\ufeff\"1\"\n", "utf8", "1", nil},
-		{"\ufeff1\n", "latin1", "1", nil},
-		{"\ufeff1\n", "binary", "\ufeff1", nil},
-		{"\xff\xfe1\x00\n\x00", "utf8", "", ErrUTF16},
-		{"\xfe\xff\x001\x00\n", "latin1", "", ErrUTF16},
-	} {
-		r := NewReader(bytes.NewReader([]byte(c.file)), NewFormat(&ast.FileFormat{Enclosed: []byte(`"`)}, collation.DefaultOf(c.charset), false))
-		got := ""
-		if fields, more := r.ReadLine(1); more {
-			got = string(fields[0].Text)
-		}
-		if got != c.want || r.Err() != c.err {
-			t.Errorf("%q in %s: got %q, %v; want %q, %v", c.file, c.charset, got, r.Err(), c.want, c.err)
-		}
-	}
-}
