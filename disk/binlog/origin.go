@@ -64,8 +64,8 @@ func (l *Log) reusesNameOf(stored disk.LogPosition) bool {
 // unlogged changes.
 func (f Format) IsForeign() bool { return !strings.Contains(f.ServerVersion, "panda") }
 
-// IsFromRC1 reports whether release 1.0.0-rc1 has written the file, which recorded no Origin. The result is meaningless
-// for a relay log and for a cluster's log.
+// IsFromRC1 reports whether release 1.0.0-rc1 has written the file. That release recorded no Origin. The result is
+// meaningless for a relay log and for a cluster's log.
 func (f Format) IsFromRC1() bool { return !f.IsForeign() && f.Origin.Settings == "" }
 
 // hasEvent reports whether a file has an event of the given type at or after an offset. Read errors are left for a

@@ -201,8 +201,8 @@ func (s fileTransfer) planLoading(p *planner.Planner, q *ast.LoadData) (*dml.Loa
 
 // readLoadFile reads the input of LOAD DATA from a log, from the client or from the server's file system.
 //
-// A byte order mark is removed before the file is logged, and a logged file is loaded whole. Master and slave therefore
-// store the same rows, also if one of them is MySQL, which does not know the mark.
+// A byte order mark is removed before the file is logged, and a logged file is loaded whole unless release 1.0.0-rc1
+// logged it. Master and slave therefore store the same rows, also if one of them is MySQL, which reads the mark as data.
 func (s fileTransfer) readLoadFile(l *dml.LoadData, q *ast.LoadData, out Output) error {
 	load := func(file io.Reader, skipMark bool) error {
 		if skipMark {

@@ -46,6 +46,8 @@ func TestLoadDataSkipsByteOrderMarkOnlyBeforeText(t *testing.T) {
 		{"BINARY(3)", "\xff\xfea\n", "", "FFFE61"},
 		{"BIT(16)", "\xfe\xff\n", `FIELDS OPTIONALLY ENCLOSED BY '"'`, "FEFF"},
 		{"BLOB", "\ufeff\"a\"\n", `FIELDS ENCLOSED BY '"'`, "61"},
+		{"BIT(8)", "\ufeff\"a\"\n", `FIELDS ENCLOSED BY '"'`, "61"},
+		{"BLOB", "\xff\xfe>\x00a\x00", "LINES STARTING BY '>'", "UTF-16"},
 		{"BLOB", "\xff\xfet\x00\n\x00a\x00", "IGNORE 1 LINES", "UTF-16"},
 		{"BLOB", "\ufeff61\n", "(@hex) SET c = UNHEX(@hex)", "61"},
 	} {

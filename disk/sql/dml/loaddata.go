@@ -141,10 +141,8 @@ func (l *LoadData) BeginsWithText() bool {
 		return l.IsText()
 	}
 	c := &l.table.Columns[l.fields[0].column]
-	if c.Type.IsString() && c.Type != disk.TypeJSON && !c.IsText() {
-		return l.format.Enclosed()
-	}
-	return c.Type != disk.TypeBit
+	isBinary := c.Type == disk.TypeBit || c.Type.IsString() && c.Type != disk.TypeJSON && !c.IsText()
+	return !isBinary || !l.format.BeginsWithValue(c.Type.IsString())
 }
 
 // Load inserts the rows of a file.

@@ -45,8 +45,15 @@ func (f Format) ForReading() (*Format, error) {
 	return &f, nil
 }
 
-// Enclosed reports whether a Writer puts strings in quotes.
-func (f *Format) Enclosed() bool { return len(f.quote) > 0 }
+// BeginsWithValue reports whether a line begins with its first value, and not with a prefix or a quote.
+func (f *Format) BeginsWithValue(isString bool) bool {
+	return len(f.lineStart) == 0 && !f.encloses(isString)
+}
+
+// encloses reports whether a Writer puts a value in quotes.
+func (f *Format) encloses(isString bool) bool {
+	return len(f.quote) > 0 && (isString || !f.optionallyEnclosed)
+}
 
 // Fixed reports whether fields are delimited by their widths alone.
 func (f *Format) Fixed() bool { return len(f.fieldEnd) == 0 && len(f.quote) == 0 }

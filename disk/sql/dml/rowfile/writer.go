@@ -83,7 +83,7 @@ func (w *Writer) writeField(text []byte, null, isText bool) {
 		}
 		return
 	}
-	enclosed := len(w.quote) > 0 && (isText || !w.optionallyEnclosed)
+	enclosed := w.encloses(isText)
 	if enclosed {
 		w.w.Write(w.quote)
 	}
