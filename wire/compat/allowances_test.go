@@ -47,6 +47,15 @@ var allowances = []allowance{
 		},
 	},
 	{
+		name: "negative length",
+		reason: "If a header announces a value of 2 GiB or more, its length becomes negative. Both servers refuse the value " +
+			"and skip nothing. But if an earlier connection ended within a refused value, 1.6.18 can wait for the rest of that.",
+		holds: func(b burst, original, ours answer) bool {
+			return b.hasNegativeLength() && original.end == hanging && ours.end == answered && sameStart(original.text, ours.text)
+		},
+		parting: true,
+	},
+	{
 		name: "reset",
 		reason: "Closing a connection with unread input (the end marker after quit) resets it. If the replies exceed the " +
 			"socket buffers, the client loses those that it has not yet read. If the request exceeds them, a varying " +
@@ -210,6 +219,11 @@ func TestAllowances(t *testing.T) {
 	check("waiting", lines, answer{"a\n", hanging}, answer{"a\nb\n", hanging})
 	check("different", lines, answer{"a\nb\n", hanging}, answer{"a\n", hanging})
 	check("different", lines, answer{"a\n", hanging}, answer{"a\nb\n", answered})
+
+	negative := burst{binary: true, commands: []command{packet{opcode: opAppend, key: "ab", lie: func(h []byte) { copy(h[atBody:], "\xff\xff\xff\xff") }}}}
+	check("negative length", negative, answer{"a\n", hanging}, answer{"a\n03\n", answered})
+	check("different", negative, answer{"a\n", answered}, answer{"a\n03\n", answered})
+	check("different", packets, answer{"a\n", hanging}, answer{"a\n03\n", answered})
 
 	large := strings.Repeat("x", socketsHold) + "\r\n"
 	check("reset", lines, answer{large[:100], closed}, answer{large, closed})

@@ -54,6 +54,11 @@ func (b burst) hasEndlessKey() bool {
 	return b.hasHeader(func(_ byte, key, extras, _ int) bool { return headerSize+key+extras > readBuffer })
 }
 
+// hasNegativeLength reports whether a packet of the burst announces a value whose length overflows memcached's int.
+func (b burst) hasNegativeLength() bool {
+	return b.hasHeader(func(_ byte, key, extras, body int) bool { return body-key-extras >= 1<<31 })
+}
+
 // hasLongStat reports whether the burst has a stat request whose body is longer than its key.
 func (b burst) hasLongStat() bool {
 	return b.hasHeader(func(opcode byte, key, _, body int) bool { return opcode == opStat && body > key })
