@@ -113,6 +113,9 @@ const (
 	// FlagNewRules is panda's own. In a cluster's log, it marks a CREATE or ALTER TABLE that did not follow the rules of
 	// release 1.0.0-rc1. A cluster follows those rules until all its nodes are upgraded.
 	FlagNewRules = 0x4000
+	// FlagLoadedByRC1 is panda's own. In a relay log, it marks a LOAD DATA whose master ran release 1.0.0-rc1. The master's
+	// format description says so too, but a SQL thread that resumes within the relay log does not read that event.
+	FlagLoadedByRC1 = 0x2000
 )
 
 // A Header is the beginning of every event.

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/pandabeardb/panda/disk/binlog"
 	"github.com/pandabeardb/panda/disk/collation"
 	"github.com/pandabeardb/panda/disk/sql/accounts"
 	"github.com/pandabeardb/panda/disk/sql/ast"
@@ -201,8 +202,8 @@ func (s fileTransfer) planLoading(p *planner.Planner, q *ast.LoadData) (*dml.Loa
 
 // readLoadFile reads the input of LOAD DATA from a log, from the client or from the server's file system.
 //
-// A byte order mark is removed before the file is logged, and a logged file is loaded whole unless release 1.0.0-rc1
-// logged it. Master and slave therefore store the same rows, also if one of them is MySQL, which reads the mark as data.
+// A byte order mark is removed before the file is logged, and a logged file is loaded whole, as MySQL loads it. Release
+// 1.0.0-rc1 logged the mark that it skipped, so its files are loaded without the mark.
 func (s fileTransfer) readLoadFile(l *dml.LoadData, q *ast.LoadData, out Output) error {
 	load := func(file io.Reader, skipMark bool) error {
 		if skipMark {
@@ -211,7 +212,8 @@ func (s fileTransfer) readLoadFile(l *dml.LoadData, q *ast.LoadData, out Output)
 		return l.Load(s.session.loggedFile(file))
 	}
 	if r := s.session.client.replicator; r != nil && r.loadFile != nil {
-		return load(r.loadFile, r.running.FromRC1 && l.IsText()) // release 1.0.0-rc1 logged the mark that it skipped
+		fromRC1 := r.running.FromRC1 || r.running.Header.Flags&binlog.FlagLoadedByRC1 != 0
+		return load(r.loadFile, fromRC1 && l.IsText())
 	}
 	if q.Local {
 		file := newClientFile(out, q.File)

@@ -161,8 +161,7 @@ func (r *Replayer) Apply(event []byte) error {
 		h.lacking, h.options.Temporary = slices.Clone(h.options.Temporary), nil
 	}
 	if h := r.host; err == nil && !h.options.Settings.Complete && binlog.TypeOfEvent(event) == binlog.FormatEvent {
-		f, _ := binlog.ParseFormat(event) // the applier has checked it
-		h.replaysRC1 = f.IsFromRC1()
+		h.replaysRC1 = a.IsFromRC1()
 	}
 	if r.host.refusal != nil {
 		err = r.host.refusal

@@ -67,7 +67,7 @@ type Statement struct {
 	Header      binlog.Header
 	FromMariaDB bool                    // its group began with a MariaDB GTID
 	From55      bool                    // the master has the rules of MySQL 5.5, and this server has not
-	FromRC1     bool                    // the master runs release 1.0.0-rc1; false until this Applier has met a format description
+	FromRC1     bool                    // the last format description that this Applier has read is of release 1.0.0-rc1
 	Personality personality.Personality // of this server
 
 	InsertID        uint64

@@ -137,8 +137,11 @@ func (l *LoadData) IsText() bool { return l.format.Charset != collation.Binary }
 // BeginsWithText reports whether the file's first bytes are text, and so may be a byte order mark. The value of a binary
 // column can begin with the same bytes, and INTO OUTFILE writes them unchanged.
 func (l *LoadData) BeginsWithText() bool {
-	if !l.IsText() || l.load.XML || l.load.Skip > 0 || len(l.fields) == 0 || l.fields[0].column < 0 {
-		return l.IsText()
+	if !l.IsText() {
+		return false
+	}
+	if l.load.XML || l.load.Skip > 0 || len(l.fields) == 0 || l.fields[0].column < 0 {
+		return true
 	}
 	c := &l.table.Columns[l.fields[0].column]
 	isBinary := c.Type == disk.TypeBit || c.Type.IsString() && c.Type != disk.TypeJSON && !c.IsText()

@@ -113,6 +113,9 @@ func (d *dump) queue(event []byte) error {
 		return nil
 	}
 	d.trackGTID(h, event)
+	if h.Type == binlog.ExecuteLoadEvent && d.format.IsFromRC1() {
+		binlog.SetFlags(event, h.Flags|binlog.FlagLoadedByRC1)
+	}
 	if d.batch = append(d.batch, event...); h.Type == binlog.XIDEvent || h.Type == binlog.PayloadEvent {
 		d.xidEnd = len(d.batch)
 	}

@@ -36,8 +36,9 @@ func FuzzReaders(f *testing.F) {
 				return func() ([]Field, bool) { return r.ReadLine(len(r.Widths)) }
 			},
 		} {
-			whole := readRows(t, open(bytes.NewReader(file)), len(file))
-			if slow := readRows(t, open(iotest.OneByteReader(bytes.NewReader(file))), len(file)); !reflect.DeepEqual(slow, whole) {
+			whole := readRows(t, open(SkipByteOrderMark(bytes.NewReader(file))), len(file))
+			slow := readRows(t, open(iotest.OneByteReader(SkipByteOrderMark(iotest.OneByteReader(bytes.NewReader(file))))), len(file))
+			if !reflect.DeepEqual(slow, whole) {
 				t.Fatalf("read at once: %+v; byte by byte: %+v", whole, slow)
 			}
 		}
