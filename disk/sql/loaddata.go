@@ -212,7 +212,7 @@ func (s fileTransfer) readLoadFile(l *dml.LoadData, q *ast.LoadData, out Output)
 		return l.Load(s.session.loggedFile(file))
 	}
 	if r := s.session.client.replicator; r != nil && r.loadFile != nil {
-		fromRC1 := r.running.FromRC1 || r.running.Header.Flags&binlog.FlagLoadedByRC1 != 0
+		fromRC1 := r.running.FromRC1 || r.running.Header.Flags&binlog.FlagLoadedByRC1 != 0 // only our relay logs have the flag
 		return load(r.loadFile, fromRC1 && l.IsText())
 	}
 	if q.Local {

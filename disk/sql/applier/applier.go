@@ -101,7 +101,7 @@ func (a *Applier) Position() disk.SourcePosition {
 // InGroup reports whether the last event left a group incomplete.
 func (a *Applier) InGroup() bool { return a.inTransaction || a.inStatement }
 
-// IsFromRC1 returns Statement.FromRC1 for the following events.
+// IsFromRC1 reports whether release 1.0.0-rc1 has written the last format description.
 func (a *Applier) IsFromRC1() bool { return a.query.FromRC1 }
 
 // Irreversible reports whether the current group has made a change that Abort cannot undo.

@@ -113,7 +113,7 @@ func (d *dump) queue(event []byte) error {
 		return nil
 	}
 	d.trackGTID(h, event)
-	if h.Type == binlog.ExecuteLoadEvent && d.format.IsFromRC1() {
+	if h.Type == binlog.ExecuteLoadEvent && d.format.IsFromRC1() { // true for any cluster too, but a cluster logs only rows
 		binlog.SetFlags(event, h.Flags|binlog.FlagLoadedByRC1)
 	}
 	if d.batch = append(d.batch, event...); h.Type == binlog.XIDEvent || h.Type == binlog.PayloadEvent {

@@ -20,10 +20,12 @@ func (m *masterLog) loadData(file string) uint64 {
 	return m.end
 }
 
-// Release 1.0.0-rc1 skipped a byte order mark and logged it, whereas MySQL loads the mark. The SQL thread must follow
-// its master also when it starts after the master's format description.
+// Release 1.0.0-rc1 skipped a byte order mark and logged it, whereas other masters load all that they log. The SQL
+// thread must follow its master also when it starts after the master's format description.
 func TestByteOrderMarkAfterRestart(t *testing.T) {
-	for version, want := range map[string]string{"5.5.62-panda-log": "61,61", "5.5.9-log": "EFBBBF61,EFBBBF61"} {
+	const skipped, loaded = "61,61", "EFBBBF61,EFBBBF61"
+	const rc1, current, mysql = "5.5.62-panda-log", "5.5.62-panda-log\x000123456789abcdef", "5.5.9-log"
+	for version, want := range map[string]string{rc1: skipped, current: loaded, mysql: loaded} {
 		log := &masterLog{end: 4}
 		log.add(binlog.AppendFormat(nil, header, version, 0))
 		log.query("CREATE DATABASE d")
@@ -36,7 +38,7 @@ func TestByteOrderMarkAfterRestart(t *testing.T) {
 			testenv.Await(t, "the UNTIL position", func() bool { return !n.slave.Running().SQL })
 		}
 		if have := n.run("SELECT GROUP_CONCAT(HEX(name)) FROM d.t"); have != want {
-			t.Errorf("slave of %s: have %s, want %s", version, have, want)
+			t.Errorf("slave of %q: have %s, want %s", version, have, want)
 		}
 	}
 }
