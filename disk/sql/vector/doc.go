@@ -25,7 +25,8 @@
 // # Invariants
 //
 //  1. Results, warnings and errors equal those of evaluating row by row. A kernel never warns. If a value might cause a
-//     warning or exceeds 64 bits, the whole batch goes to the executor unfiltered.
+//     warning or exceeds 64 bits, the whole batch goes to the executor unfiltered. The exception is a group beyond a
+//     LIMIT: it warns or fails only if it did not spill, and with batches other groups may spill.
 //  2. Only a prefix of the conditions is evaluated here, so that no row is withheld from a condition with side effects.
 //  3. Rows are returned in the cursor's order, however many goroutines read them. Groups are returned in the order of
 //     their first rows.

@@ -49,6 +49,7 @@ var (
 const (
 	tableRows       = 700
 	smallSortBuffer = "32768" // makes GROUP BY spill
+	groupLimit      = " LIMIT 3"
 )
 
 type generator struct{ *rand.Rand }
@@ -153,7 +154,7 @@ func (g generator) query() string {
 	case 2, 3:
 		return fmt.Sprintf("SELECT %s, %s FROM %s%s", g.aggregate(), g.aggregate(), table, where)
 	default:
-		return fmt.Sprintf("SELECT %s, id, %s, %s FROM %s%s GROUP BY %s%s", key, g.aggregate(), g.aggregate(), table, where, key, g.pick("", "", " ORDER BY NULL", " LIMIT 3"))
+		return fmt.Sprintf("SELECT %s, id, %s, %s FROM %s%s GROUP BY %s%s", key, g.aggregate(), g.aggregate(), table, where, key, g.pick("", "", " ORDER BY NULL", groupLimit))
 	}
 }
 
@@ -193,12 +194,26 @@ func (c client) must(statements string) {
 	}
 }
 
+// spills reports whether GROUP BY may spill. The batch and row paths begin to spill at different groups.
+func (c client) spills() bool {
+	return strings.Contains(sqltest.Run(c.Session, "SELECT @@sort_buffer_size"), smallSortBuffer)
+}
+
+// withoutUnstableLimit removes the LIMIT of a GROUP BY that may spill and has a warning or an error. A spilled group beyond
+// the limit is never aggregated, so the warnings and errors depend on which groups spill.
+func (c client) withoutUnstableLimit(query string) string {
+	whole, isLimited := strings.CutSuffix(query, groupLimit)
+	if isLimited && c.spills() && !strings.HasSuffix(c.answer(whole), "@@warning_count\n0\n") {
+		return whole
+	}
+	return query
+}
+
 // answer returns a query's rows or error, and its warnings.
 func (c client) answer(query string) string {
 	rows := sqltest.Run(c.Session, query)
 	warnings := sqltest.Run(c.Session, "SHOW WARNINGS") + sqltest.Run(c.Session, "SELECT @@warning_count")
-	// Unsorted groups come in arrival order until they spill, and the batch and row paths begin to spill at different groups.
-	if strings.HasSuffix(query, "ORDER BY NULL") && strings.Contains(sqltest.Run(c.Session, "SELECT @@sort_buffer_size"), smallSortBuffer) {
+	if strings.HasSuffix(query, "ORDER BY NULL") && c.spills() { // unsorted groups come in arrival order until they spill
 		rows = strings.Join(slices.Sorted(strings.Lines(rows)), "")
 	}
 	return rows + warnings
@@ -243,8 +258,8 @@ func TestBatchesEqualRows(t *testing.T) {
 		if n%25 == 10 {
 			writer.must("COMMIT; BEGIN; REPLACE INTO compact VALUES " + g.row(310+g.IntN(tableRows)))
 		}
-		query := g.query()
 		vector.Tuning.BatchAfter = math.MaxInt
+		query := reader.withoutUnstableLimit(g.query())
 		want := reader.answer(query)
 		for _, idle = range []int{0, 2} {
 			vector.Tuning.BatchAfter = 1 + n%3
