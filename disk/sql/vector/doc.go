@@ -25,8 +25,7 @@
 // # Invariants
 //
 //  1. Results, warnings and errors equal those of evaluating row by row. A kernel never warns. If a value might cause a
-//     warning or exceeds 64 bits, the whole batch goes to the executor unfiltered. The exception is a group beyond a
-//     LIMIT: it warns or fails only if it did not spill, and with batches other groups may spill.
+//     warning or exceeds 64 bits, the whole batch goes to the executor unfiltered.
 //  2. Only a prefix of the conditions is evaluated here, so that no row is withheld from a condition with side effects.
 //  3. Rows are returned in the cursor's order, however many goroutines read them. Groups are returned in the order of
 //     their first rows.
@@ -35,4 +34,8 @@
 //
 // A worker holds at most groupsMax groups and about storeBytesMax bytes of rows. A scan has at most helpersMax
 // additional goroutines.
+//
+// Invariant 1 has one exception. If GROUP BY spills, batches and single rows may spill different groups. The order of
+// warnings, the first error and the rows sent before it may then differ. With a LIMIT, so may the number of warnings and
+// whether the query fails.
 package vector

@@ -200,7 +200,7 @@ func (c client) spills() bool {
 }
 
 // withoutUnstableLimit removes the LIMIT of a GROUP BY that may spill and has a warning or an error. A spilled group beyond
-// the limit is never aggregated, so the warnings and errors depend on which groups spill.
+// the limit may not be aggregated, so the warnings and errors depend on which groups spill.
 func (c client) withoutUnstableLimit(query string) string {
 	whole, isLimited := strings.CutSuffix(query, groupLimit)
 	if isLimited && c.spills() && !strings.HasSuffix(c.answer(whole), "@@warning_count\n0\n") {
