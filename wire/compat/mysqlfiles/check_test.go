@@ -1,15 +1,24 @@
 package mysqlfiles
 
 import (
+	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/pandabeardb/panda/disk/datadir"
+	"github.com/pandabeardb/panda/internal/testenv"
+	"github.com/pandabeardb/panda/wire/compat/mysqld"
 )
 
 // wantIntact verifies a directory as `panda check` does, and expects no problems.
 func wantIntact(t *testing.T, dir string) {
 	t.Helper()
-	damaged := func(err error) { t.Errorf("check: %v", err) }
+	checkDirectory(t, dir, func(err error) { t.Errorf("check: %v", err) })
+}
+
+// checkDirectory verifies a directory as `panda check` does, and calls damaged for each problem.
+func checkDirectory(t *testing.T, dir string, damaged func(error)) {
+	t.Helper()
 	d, err := datadir.Open(dir, datadir.Options{Force: true, Damaged: damaged})
 	if err != nil {
 		t.Fatal(err)
@@ -29,4 +38,37 @@ func wantIntact(t *testing.T, dir string) {
 		}
 	}
 	checker.CheckSystem(damaged)
+}
+
+// TestBlobThatMySQLFrees shows why fillTable leaves out some updates. After an update that keeps the primary key equal,
+// MySQL 5.5.9 frees the row's BLOB pages, and `panda check` must report that. Panda must keep the pages.
+func TestBlobThatMySQLFrees(t *testing.T) {
+	testenv.LongOnly(t)
+	const slow = "--innodb-fast-shutdown=0" // the purge frees the pages
+	for name, key := range map[string]string{"prefix": "zb", "collation": "Za"} {
+		update := func(s *mysqld.Server) {
+			s.Must("create database d; use d; create table t (c varchar(9), b longblob, primary key (c(1))) engine=innodb charset=utf8")
+			s.Must("insert into t values ('za', repeat('x', 30000)); update t set c = '%s'", key)
+			s.Stop()
+		}
+		t.Run(name, func(t *testing.T) {
+			dir := mysqld.NewDir(t)
+			update(mysqld.Start(t, dir, slow))
+			var found error
+			checkDirectory(t, dir, func(err error) { found = err })
+			if !strings.Contains(fmt.Sprint(found), "the page is free") {
+				t.Errorf("panda's check of MySQL's table: %v", found)
+			}
+
+			dir = mysqld.NewDir(t)
+			update(mysqld.StartPanda(t, dir, slow))
+			wantIntact(t, dir)
+			s := mysqld.StartPanda(t, dir)
+			s.Must("insert into d.t values ('a', repeat('y', 30000))") // would reuse freed pages
+			if rows := s.Query("select c from d.t where b = repeat('x', 30000)"); len(rows) != 1 || string(rows[0][0]) != key {
+				t.Errorf("the updated row: %q", rows)
+			}
+			s.Stop()
+		})
+	}
 }

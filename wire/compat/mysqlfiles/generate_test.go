@@ -26,6 +26,7 @@ type column struct {
 	notNull    bool
 	text       bool
 	long       bool // only a prefix can be in a key
+	primary    bool // part of the primary key
 	width      int  // characters that fit
 	value      func(g *generator) string
 }
@@ -295,12 +296,17 @@ func (g *generator) table(name, engine string) tableText {
 		parts = append(parts, "id "+id+" not null auto_increment primary key")
 		t.primary = true
 	default:
-		parts = append(parts, "id int not null auto_increment", "primary key ("+g.keyParts(t.columns, "id")+")", "key (id)")
+		list, members := g.keyParts(t.columns)
+		for _, i := range members {
+			t.columns[i].primary = true
+		}
+		parts = append(parts, "id int not null auto_increment", "primary key ("+list+",id)", "key (id)")
 		t.primary = true
 	}
 	for i := range g.IntN(4) {
 		key := fmt.Sprintf("k%d", i)
-		parts = append(parts, "key "+key+" ("+g.keyParts(t.columns, "")+")")
+		list, _ := g.keyParts(t.columns)
+		parts = append(parts, "key "+key+" ("+list+")")
 		t.keys = append(t.keys, key)
 	}
 	format := pick(g, innodbFormats...)
@@ -311,9 +317,11 @@ func (g *generator) table(name, engine string) tableText {
 	return t
 }
 
-func (g *generator) keyParts(columns []column, last string) string {
+// keyParts picks the columns of a key. It returns the key's column list and the columns' positions.
+func (g *generator) keyParts(columns []column) (list string, members []int) {
 	var parts []string
-	for _, i := range g.Perm(len(columns))[:min(1+g.IntN(3), len(columns))] {
+	members = g.Perm(len(columns))[:min(1+g.IntN(3), len(columns))]
+	for _, i := range members {
 		c := columns[i]
 		part := c.name
 		if c.long || c.text && c.width > 60 || c.text && c.width > 5 && g.chance(20) {
@@ -321,10 +329,7 @@ func (g *generator) keyParts(columns []column, last string) string {
 		}
 		parts = append(parts, part)
 	}
-	if last != "" {
-		parts = append(parts, last)
-	}
-	return strings.Join(parts, ",")
+	return strings.Join(parts, ","), members
 }
 
 // insert returns an INSERT statement with the given number of rows.
