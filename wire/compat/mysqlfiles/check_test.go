@@ -1,6 +1,7 @@
 package mysqlfiles
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -40,35 +41,39 @@ func checkDirectory(t *testing.T, dir string, damaged func(error)) {
 	checker.CheckSystem(damaged)
 }
 
-// TestBlobThatMySQLFrees shows why fillTable leaves out some updates. After an update that keeps the primary key equal,
-// MySQL 5.5.9 frees the row's BLOB pages, and `panda check` must report that. Panda must keep the pages.
+// TestBlobThatMySQLFrees shows why fillTable leaves out some updates. After an update that changes a primary key column
+// to a value that compares equal, MySQL 5.5.9 frees the row's BLOB pages, and `panda check` must report that. Panda must
+// keep the pages.
 func TestBlobThatMySQLFrees(t *testing.T) {
 	testenv.LongOnly(t)
-	const slow = "--innodb-fast-shutdown=0" // the purge frees the pages
 	for name, key := range map[string]string{"prefix": "zb", "collation": "Za"} {
 		update := func(s *mysqld.Server) {
 			s.Must("create database d; use d; create table t (c varchar(9), b longblob, primary key (c(1))) engine=innodb charset=utf8")
 			s.Must("insert into t values ('za', repeat('x', 30000)); update t set c = '%s'", key)
-			s.Stop()
 		}
 		t.Run(name, func(t *testing.T) {
 			dir := mysqld.NewDir(t)
-			update(mysqld.Start(t, dir, slow))
+			s := mysqld.Start(t, dir, "--innodb-fast-shutdown=0") // a slow shutdown completes the purge, which frees the pages
+			update(s)
+			s.Stop()
 			var found error
-			checkDirectory(t, dir, func(err error) { found = err })
+			checkDirectory(t, dir, func(err error) { found = errors.Join(found, err) })
 			if !strings.Contains(fmt.Sprint(found), "the page is free") {
 				t.Errorf("panda's check of MySQL's table: %v", found)
 			}
 
 			dir = mysqld.NewDir(t)
-			update(mysqld.StartPanda(t, dir, slow))
-			wantIntact(t, dir)
-			s := mysqld.StartPanda(t, dir)
-			s.Must("insert into d.t values ('a', repeat('y', 30000))") // would reuse freed pages
-			if rows := s.Query("select c from d.t where b = repeat('x', 30000)"); len(rows) != 1 || string(rows[0][0]) != key {
+			s = mysqld.StartPanda(t, dir)
+			update(s)
+			testenv.Await(t, "panda's purge", func() bool {
+				return strings.Contains(string(s.Query("show engine innodb status")[0][2]), "History list length 0\n")
+			})
+			s.Must("insert into t values ('a', repeat('y', 30000))") // would reuse freed pages
+			if rows := s.Query("select c from t where b = repeat('x', 30000)"); len(rows) != 1 || string(rows[0][0]) != key {
 				t.Errorf("the updated row: %q", rows)
 			}
 			s.Stop()
+			wantIntact(t, dir)
 		})
 	}
 }

@@ -88,8 +88,9 @@ func fillTable(s *mysqld.Server, g *generator, name, engine string) (text tableT
 	c := pick(g, text.columns...)
 	if g.chance(50) {
 		update := fmt.Sprintf("update ignore %s set %s=%s where rand(%d)<0.3", name, c.name, c.value(g), g.IntN(100))
-		// If an update changes a text in the primary key but the key still compares equal, because of the collation or a
-		// multi-byte prefix, InnoDB in 5.5.9 frees off-page columns that the row still uses. See TestBlobThatMySQLFrees.
+		// If an update changes a text column of the primary key to a value that compares equal, InnoDB in 5.5.9 frees
+		// off-page columns that the row still uses; see TestBlobThatMySQLFrees. The generator cannot predict which values
+		// compare equal, so it skips all updates of such columns.
 		if engine != "InnoDB" || !c.primary || !strings.Contains(c.kind, "character set") {
 			s.Each(update, nil)
 		}
