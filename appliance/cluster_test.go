@@ -15,6 +15,7 @@ import (
 	"sync"
 	"testing"
 	"time"
+	"weak"
 
 	"github.com/pandabeardb/panda/cluster/route"
 	"github.com/pandabeardb/panda/internal/ports"
@@ -48,13 +49,14 @@ func startPrepared(t *testing.T, prepare func(*Node), set ...string) *Node {
 	return n
 }
 
-// The map `ended` holds the nodes that a test has already stopped.
+// The map `ended` holds the nodes that a test has already stopped. Its keys are weak pointers, because in race builds
+// each node's keyspace is on the Go heap, and all stopped nodes together would take many gigabytes.
 var ended sync.Map
 
 // end stops a node, unless it has already been stopped.
 func end(t *testing.T, n *Node) {
 	t.Helper()
-	if _, before := ended.LoadOrStore(n, true); !before {
+	if _, before := ended.LoadOrStore(weak.Make(n), true); !before {
 		stop(t, n)
 	}
 }
