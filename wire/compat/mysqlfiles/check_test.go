@@ -43,7 +43,7 @@ func checkDirectory(t *testing.T, dir string, damaged func(error)) {
 
 // TestBlobThatMySQLFrees shows why fillTable leaves out some updates. After an update that changes a primary key column
 // to a value that compares equal, MySQL 5.5.9 frees the row's BLOB pages, and `panda check` must report that. Panda must
-// keep the value.
+// keep the BLOB.
 func TestBlobThatMySQLFrees(t *testing.T) {
 	testenv.LongOnly(t)
 	const fill = `create database d; use d; create table padding (b longblob) engine=innodb;
@@ -61,7 +61,8 @@ func TestBlobThatMySQLFrees(t *testing.T) {
 				t.Errorf("panda's check: %v", found)
 			}
 		})
-		// Panda applies a small transaction at its commit. A large one spills, and changes its rows with undo records.
+		// Panda applies a small transaction at its commit. One of more than 4 MiB spills, and changes its rows with undo
+		// records. Only the purge of undo records frees BLOB pages.
 		for size, padding := range map[string]int{"small": 0, "large": 8 << 20} {
 			t.Run(name+"/"+size, func(t *testing.T) {
 				dir := mysqld.NewDir(t)
@@ -80,7 +81,7 @@ func TestBlobThatMySQLFrees(t *testing.T) {
 }
 
 // commitAndPurge runs statements in one transaction while another session holds a snapshot of d.t, so that the
-// transaction must keep the old row versions. It returns when the server has purged them.
+// server must keep the old row versions. It returns when the server has purged them.
 func commitAndPurge(t *testing.T, s *mysqld.Server, statements string) {
 	t.Helper()
 	purged := func() bool {
