@@ -20,7 +20,7 @@ var (
 // takes ownership of fd if it succeeds. l.Address and l.Backlog are ignored, because the socket is already bound. The
 // path of a Unix socket is removed at shutdown unless l.Foreign is set.
 func (s *Server) Adopt(fd int, l Listener) (net.Addr, error) {
-	if s.started {
+	if s.started.Load() {
 		return nil, errStarted
 	}
 	ln, err := adopt(fd)

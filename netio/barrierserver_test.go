@@ -206,6 +206,24 @@ func TestStopOfBarredEndsWithItsContext(t *testing.T) {
 	j.sync(s)
 }
 
+// TestPassedBeforeStart lets the race detector check that Passed is safe to call while listeners are being added.
+func TestPassedBeforeStart(t *testing.T) {
+	j := newJournal()
+	s, err := netio.New(netio.Config{Loops: 2, Barrier: &j.durable})
+	if err != nil {
+		t.Fatal(err)
+	}
+	var writer sync.WaitGroup
+	writer.Go(func() { j.sync(s) })
+	if _, err := s.Listen(netio.Listener{Network: "tcp", Address: "127.0.0.1:0", Open: j.open, TLS: serverTLS()}); err != nil {
+		t.Error(err)
+	}
+	writer.Wait()
+	if err := s.Stop(timeLimit(t)); err != nil {
+		t.Error(err)
+	}
+}
+
 // TestPassedDuringStop checks that Passed is safe to call while the server stops.
 func TestPassedDuringStop(t *testing.T) {
 	for range 20 {

@@ -25,7 +25,7 @@ const (
 // accepted is served until its next reply is written or the client becomes quiet, so that a request in progress is
 // answered.
 func (s *Server) Leave(ctx context.Context) error {
-	if !s.started || !s.leaving.CompareAndSwap(false, true) {
+	if !s.started.Load() || !s.leaving.CompareAndSwap(false, true) {
 		return errStopped
 	}
 	left := make(chan struct{}, len(s.loops))

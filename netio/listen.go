@@ -45,7 +45,7 @@ type listener struct {
 // Listen binds an address, and must be called before Start. It returns the bound address, including the port if the
 // system chose it.
 func (s *Server) Listen(l Listener) (net.Addr, error) {
-	if s.started {
+	if s.started.Load() {
 		return nil, errStarted
 	}
 	if l.Backlog <= 0 {

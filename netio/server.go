@@ -40,7 +40,7 @@ type Server struct {
 	log       *slog.Logger
 	loops     []*loop
 	listeners []*listener
-	started   bool
+	started   atomic.Bool
 	running   sync.WaitGroup // the loops
 	ticking   sync.WaitGroup // the ticker
 	tickEnd   chan struct{}
@@ -103,7 +103,7 @@ func New(c Config) (*Server, error) {
 
 // Start starts the loops and the ticker.
 func (s *Server) Start() error {
-	if s.started {
+	if s.started.Load() {
 		return errStarted
 	}
 	for _, l := range s.loops {
@@ -116,7 +116,7 @@ func (s *Server) Start() error {
 	if err := s.startDatagrams(); err != nil {
 		return err
 	}
-	s.started = true
+	s.started.Store(true)
 	for _, l := range s.loops {
 		s.running.Add(1)
 		go func() {
@@ -130,9 +130,12 @@ func (s *Server) Start() error {
 }
 
 // Passed must be called after Config.Barrier has advanced. It makes the loops write the replies that were waiting, and
-// does not wake loops without such replies. Any goroutine may call it, even after the server has stopped. Calls are
-// coalesced until a loop handles them.
+// does not wake loops without such replies. Any goroutine may call it, even before the server has started or after it
+// has stopped. Calls are coalesced until a loop handles them.
 func (s *Server) Passed() {
+	if !s.started.Load() { // no reply waits yet, and Listen may still be changing the loops
+		return
+	}
 	for _, l := range s.loops {
 		if l.anyBarred() && l.passWaits.CompareAndSwap(false, true) {
 			l.postSafely(l.passTask)
@@ -145,7 +148,7 @@ func (s *Server) Passed() {
 // Replies may be waiting for the barrier, so calls of Passed must continue until Stop returns. If ctx ends first, Stop
 // cuts the remaining connections and returns ctx's error.
 func (s *Server) Stop(ctx context.Context) (err error) {
-	if !s.started {
+	if !s.started.Load() {
 		s.close()
 		return nil
 	}
@@ -185,7 +188,7 @@ func (s *Server) Stop(ctx context.Context) (err error) {
 func (s *Server) close() {
 	for _, ln := range s.listeners {
 		_ = unix.Close(ln.fd)
-		given := ln.foreign || ln.adopted && !s.started // another process continues to serve on this socket
+		given := ln.foreign || ln.adopted && !s.started.Load() // another process continues to serve on this socket
 		if ln.network == "unix" && !given && !s.leaving.Load() {
 			if err := os.Remove(ln.local); err != nil && !errors.Is(err, os.ErrNotExist) {
 				s.log.Warn("could not remove the Unix socket", "path", ln.local, "error", err)

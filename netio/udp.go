@@ -46,7 +46,7 @@ func (s *Server) DatagramClients(networks []netip.Prefix) { s.datagramClients = 
 // ListenDatagrams binds an address, and must be called before Start. It returns the bound address, including the port
 // if the system chose it.
 func (s *Server) ListenDatagrams(l DatagramListener) (net.Addr, error) {
-	if s.started {
+	if s.started.Load() {
 		return nil, errStarted
 	}
 	fd, _, err := socket.UDPSocket(l.Network, l.Address, false, nil, nil)
@@ -64,7 +64,7 @@ func (s *Server) ListenDatagrams(l DatagramListener) (net.Addr, error) {
 // AdoptDatagrams is like ListenDatagrams, but takes a bound socket that the process inherited. It must be called before
 // Start, and takes ownership of fd if it succeeds.
 func (s *Server) AdoptDatagrams(fd int, l DatagramListener) (net.Addr, error) {
-	if s.started {
+	if s.started.Load() {
 		return nil, errStarted
 	}
 	kind, err := unix.GetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_TYPE)

@@ -13,7 +13,7 @@ type Watched struct {
 // Watch adds a descriptor to a loop, which runs w's callbacks on its own goroutine. Watch must be called before Start.
 // The caller closes the descriptor after Stop.
 func (s *Server) Watch(loop int, w Watched) error {
-	if s.started {
+	if s.started.Load() {
 		return errStarted
 	}
 	l := s.loops[loop]
