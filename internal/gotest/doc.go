@@ -8,6 +8,9 @@
 // skipped tests, which go test shows only with -v. At the end it lists the slowest tests and counts the tests that
 // belong to another tier. Its exit code reports whether go test succeeded.
 //
+// With -race, it also collects the race detector's reports from the programs that the tests start, prints them at the
+// end, and fails if there are any. A test that kills its server would otherwise never notice a race in that server.
+//
 // # Invariants
 //
 //  1. Output that it cannot parse is printed, not dropped.
