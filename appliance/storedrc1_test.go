@@ -4,8 +4,10 @@ import (
 	"fmt"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"runtime"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -192,8 +194,23 @@ func TestClusterStoredByRC1(t *testing.T) {
 		}
 		writer := awaitMySQL(t, nodes[2].mysql)
 		testenv.Await(t, "a commit", func() bool { return writer.Each("CALL shop.place(7)", nil) == nil }) // leaders are still being balanced
-		if code, printed := runProgram(t, exec.Command(panda, "cluster", "--at", nodes[0].admin, "slots", "--check")); code != 0 {
-			t.Errorf("panda cluster slots --check: exit code %d: %s", code, printed)
-		}
+		wantEqualReplicas(t, panda, nodes[0].admin)
 	})
+}
+
+var someDifference = regexp.MustCompile(`\b[1-9]\d* (differences?|are different)`)
+
+// wantEqualReplicas runs `panda cluster slots --check`. It repeats the command if a replica has answered too late, but
+// never after a difference, which the command would have repaired.
+func wantEqualReplicas(t *testing.T, panda, admin string) {
+	t.Helper()
+	var printed string
+	testenv.Await(t, "a comparison of all replicas", func() bool {
+		var code int
+		code, printed = runProgram(t, exec.Command(panda, "cluster", "--at", admin, "slots", "--check"))
+		if code != 0 && (someDifference.MatchString(printed) || !strings.Contains(printed, "not all replicas were compared")) {
+			t.Fatalf("panda cluster slots --check: exit code %d: %s", code, printed)
+		}
+		return code == 0
+	}, func() string { return printed })
 }
