@@ -198,18 +198,23 @@ func TestClusterStoredByRC1(t *testing.T) {
 	})
 }
 
-var someDifference = regexp.MustCompile(`\b[1-9]\d* (differences?|are different)`)
+// harmlessLine matches each line that `panda cluster slots --check` prints if the replicas that answered are equal.
+var harmlessLine = regexp.MustCompile(`^(node \d+: \d+ replicas of its slots are equal, 0 are different(, \d+ changed meanwhile and were not compared)?` +
+	`|MySQL shard \d+: \d+ tables compared, 0 differences(; no answer from nodes? [\d ]+)?` +
+	`|(panda: cluster slots: )?MySQL shard \d+: (not all replicas were compared; repeat the command|it was not compared, because it has no stable leader.*))\n$`)
 
-// wantEqualReplicas runs `panda cluster slots --check`. It repeats the command if a replica has answered too late, but
-// never after a difference, which the command would have repaired.
+// wantEqualReplicas runs `panda cluster slots --check`. It repeats the command if a replica has answered too late or a
+// leader has changed, but never after another finding, which the command may have repaired.
 func wantEqualReplicas(t *testing.T, panda, admin string) {
 	t.Helper()
 	var printed string
 	testenv.Await(t, "a comparison of all replicas", func() bool {
 		var code int
 		code, printed = runProgram(t, exec.Command(panda, "cluster", "--at", admin, "slots", "--check"))
-		if code != 0 && (someDifference.MatchString(printed) || !strings.Contains(printed, "not all replicas were compared")) {
-			t.Fatalf("panda cluster slots --check: exit code %d: %s", code, printed)
+		for line := range strings.Lines(printed) {
+			if !harmlessLine.MatchString(line) {
+				t.Fatalf("panda cluster slots --check: exit code %d: %s", code, printed)
+			}
 		}
 		return code == 0
 	}, func() string { return printed })

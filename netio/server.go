@@ -133,7 +133,7 @@ func (s *Server) Start() error {
 // does not wake loops without such replies. Any goroutine may call it, even before the server has started or after it
 // has stopped. Calls are coalesced until a loop handles them.
 func (s *Server) Passed() {
-	if !s.started.Load() { // no reply waits yet, and Listen may still be changing the loops
+	if !s.started.Load() { // no reply can be waiting yet, and Listen may still be changing the loops
 		return
 	}
 	for _, l := range s.loops {

@@ -104,7 +104,8 @@ func Open(c Config) (*Node, error) {
 
 func (n *Node) consentPath() string { return filepath.Join(n.config.Dir, consentFile) }
 
-// Attach gives the Node its member.Node. Only Changed, LedShards and Released may be called before Attach.
+// Attach gives the Node its member.Node. Only the member's callbacks may be called before Attach: Changed, LedShards,
+// Released, Report, MayAdmit and AnswerDatabases.
 func (n *Node) Attach(m *member.Node) { n.member.Store(m) }
 
 // Start serves MySQL: the cluster's tables if the node takes part, and otherwise its own.

@@ -8,8 +8,8 @@
 // skipped tests, which go test shows only with -v. At the end it lists the slowest tests and counts the tests that
 // belong to another tier. Its exit code reports whether go test succeeded.
 //
-// With -race, it also collects the race detector's reports from the programs that the tests start, prints them at the
-// end, and fails if there are any. A test that kills its server would otherwise never notice a race in that server.
+// With -race, it collects the race detector's reports from the tests and from the programs that they start, prints them
+// at the end, and fails if there are any. A test that kills its server would otherwise never notice a race in that server.
 //
 // # Invariants
 //

@@ -37,7 +37,7 @@ func (l raceLog) print(w io.Writer) error {
 		fmt.Fprintf(w, "FAIL\t%s:\n%s", f.Name(), report)
 	}
 	if len(files) > 0 {
-		return fmt.Errorf("the race detector has reports from %d processes", len(files))
+		return fmt.Errorf("processes with data races: %d", len(files))
 	}
 	return nil
 }
