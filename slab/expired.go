@@ -15,8 +15,16 @@ const ExpiryGraceMS = 30_000
 
 // UseOwnerClocks makes the store keep the items that expire after ownerMS(slot). That function returns a time of the
 // slot's owner, such that the store has all changes that the owner made earlier; or it returns OwnClock. It is called
-// under a shard lock. UseOwnerClocks is called before the loops run.
-func (s *Store) UseOwnerClocks(ownerMS func(slot uint16) int64) { s.ownerMS = ownerMS }
+// under a shard lock. UseOwnerClocks is called before the loops run, but the tier may already be compacting.
+func (s *Store) UseOwnerClocks(ownerMS func(slot uint16) int64) { s.ownerMS.Store(&ownerMS) }
+
+// ownerTime returns the time of the owner of an item's slot, or OwnClock.
+func (s *Store) ownerTime(it Item) int64 {
+	if ownerMS := s.ownerMS.Load(); ownerMS != nil {
+		return (*ownerMS)(uint16(it.stamp() & (Slots - 1)))
+	}
+	return OwnClock
+}
 
 // KeepEnded sets whether expired items stay in the store until they are removed or replaced. Lookups still miss them,
 // and eviction still removes them. A replica of a Redis master needs this, because the master may have extended their
@@ -40,7 +48,7 @@ func (s *Store) EarliestNowMS() int64 {
 
 // awaitsOwner reports whether the owner of an expired item may still extend its TTL.
 func (s *Store) awaitsOwner(it Item, graceMS int64) bool {
-	return s.ownerMS != nil && it.ExpiresAtMS() > s.ownerMS(uint16(it.stamp()&(Slots-1)))-graceMS
+	return it.ExpiresAtMS() > s.ownerTime(it)-graceMS
 }
 
 // keepsExpired reports whether an expired item must stay unless its memory is needed.
@@ -57,7 +65,7 @@ func (s *Store) isExpiryInDoubt(it Item, nowMS int64) bool {
 // the owner's clock was set back, and its lower time has not arrived yet.
 func (s *Store) hasJustArrived(it Item) bool {
 	const momentS = 10
-	return s.ownerMS != nil && s.ownerMS(uint16(it.stamp()&(Slots-1))) != OwnClock && idleSeconds(s.seconds(s.nowMS.Load()), it.accessed()) < momentS
+	return s.ownerTime(it) != OwnClock && idleSeconds(s.seconds(s.nowMS.Load()), it.accessed()) < momentS
 }
 
 // reclaimableKind is the version of deadKind for eviction. An item whose TTL may yet be extended counts as live,

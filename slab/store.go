@@ -101,7 +101,7 @@ type Store struct {
 	policy       atomic.Uint32             // Scope and Order
 	own          func(slot uint16) bool    // see FlushOwn; nil means all slots
 	flushTo      func(slot uint16, seq uint64) uint64
-	ownerMS      func(slot uint16) int64 // see UseOwnerClocks; nil means OwnClock
+	ownerMS      atomic.Pointer[func(slot uint16) int64] // see UseOwnerClocks; nil means OwnClock
 
 	snapshots    atomic.Int64                     // number of running snapshots
 	reportEnd    atomic.Pointer[func(Item, Kind)] // see ReportEnds

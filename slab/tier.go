@@ -95,7 +95,7 @@ func (s *Store) UseTier(t Tier, rules TierRules) {
 	s.SetTierRules(rules)
 }
 
-// SetTierRules changes the rules.
+// SetTierRules changes the rules of a store that has a tier.
 func (s *Store) SetTierRules(rules TierRules) { s.tiering.rules.Store(&rules) }
 
 // OnTier reports whether the value is in a tier. If so, Value, Segment and AppendValue must not be called.
@@ -162,8 +162,9 @@ func (s *Store) mayMoveToTier(it Item) bool {
 }
 
 // refillsTier reports whether recovery is filling the tier. Eviction then runs all the time although the data fits, so it
-// must lose nothing that it can keep.
-func (s *Store) refillsTier() bool { return s.tiering.tier != nil && s.recovers.Load() }
+// must lose nothing that it can keep. The tier's compactor calls it while UseTier may run, so it detects a tier by the
+// atomic rules.
+func (s *Store) refillsTier() bool { return s.tiering.rules.Load() != nil && s.recovers.Load() }
 
 // isAged reports whether an item's value should move to the tier because of its age.
 func (s *Store) isAged(v *victim, it Item) bool {
