@@ -45,7 +45,9 @@ type control struct {
 	streams chan net.Conn // incoming gossip streams
 	serving sync.WaitGroup
 
-	answering sync.RWMutex // read-locked by running queries, because they read memory that is released after the control port closes
+	answering    sync.RWMutex    // read-locked by running queries and reports, because they read memory that is released after the control port closes
+	closing      context.Context // ends when close begins, and cancels the running reports
+	beginClosing context.CancelFunc
 
 	mu         sync.Mutex
 	raftQueues map[route.NodeID]chan raftMessage
@@ -82,15 +84,14 @@ func listenControl(n *Node) (*control, error) {
 		})
 	}
 	c.client.Transport = n.transport()
+	c.closing, c.beginClosing = context.WithCancel(context.Background())
 	mux := http.NewServeMux()
 	mux.HandleFunc("POST /raft", c.authenticate(c.serveRaft))
 	mux.HandleFunc("POST /gossip", c.authenticate(c.serveGossip))
 	mux.HandleFunc(statePattern, c.authenticate(c.serveState))
 	mux.HandleFunc("GET /change", c.authenticate(c.serveChange))
 	mux.HandleFunc("POST /do", c.authenticate(c.serveRPC))
-	mux.HandleFunc("GET /tell/{what}", c.authenticate(func(w http.ResponseWriter, r *http.Request) {
-		writeResult(w, func() ([]byte, error) { return n.localReport(r.Context(), r.PathValue("what")) })
-	}))
+	mux.HandleFunc("GET /tell/{what}", c.authenticate(c.serveReport))
 	mux.HandleFunc("POST /query/{name}", c.authenticate(c.serveQuery))
 	mux.HandleFunc("POST /backup", c.authenticate(c.serveBackup))
 	mux.HandleFunc("POST /service/{name}", c.authenticate(c.serveService))
@@ -109,7 +110,20 @@ func (n *Node) transport() *http.Transport {
 	return &http.Transport{DialContext: func(ctx context.Context, _, address string) (net.Conn, error) { return n.dial(ctx, address) }}
 }
 
+// whileOpen calls answer unless the control port is closed, and makes close wait for it.
+func (c *control) whileOpen(answer func() ([]byte, error)) ([]byte, error) {
+	c.answering.RLock()
+	defer c.answering.RUnlock()
+	select {
+	case <-c.stop:
+		return nil, errSilent
+	default:
+		return answer()
+	}
+}
+
 func (c *control) close() {
+	c.beginClosing()
 	c.answering.Lock()
 	close(c.stop)
 	c.answering.Unlock()

@@ -77,14 +77,7 @@ func (c *control) serveQuery(w http.ResponseWriter, r *http.Request) {
 		if err != nil {
 			return nil, err
 		}
-		c.answering.RLock()
-		defer c.answering.RUnlock()
-		select {
-		case <-c.stop:
-			return nil, errSilent
-		default:
-			return c.node.answerQuery(r.PathValue("name"), request)
-		}
+		return c.whileOpen(func() ([]byte, error) { return c.node.answerQuery(r.PathValue("name"), request) })
 	})
 }
 

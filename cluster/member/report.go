@@ -54,6 +54,20 @@ func (n *Node) localReport(ctx context.Context, what string) ([]byte, error) {
 	return json.Marshal(v)
 }
 
+// serveReport sends a report to another node. A comparison of replicas may take minutes, so closing the node cancels it.
+func (c *control) serveReport(w http.ResponseWriter, r *http.Request) {
+	ctx, cancel := context.WithCancel(r.Context())
+	defer cancel()
+	defer context.AfterFunc(c.closing, cancel)()
+	writeResult(w, func() ([]byte, error) {
+		report, err := c.whileOpen(func() ([]byte, error) { return c.node.localReport(ctx, r.PathValue("what")) })
+		if c.closing.Err() != nil {
+			return nil, errSilent
+		}
+		return report, err
+	})
+}
+
 // fetchReport gets a report from a member, which may be this node.
 func (n *Node) fetchReport(ctx context.Context, m *topology.Member, what string) ([]byte, error) {
 	if m.ID == n.Self() || m.ID == 0 {
