@@ -45,11 +45,14 @@ type clusterPart struct {
 	confirmed       atomic.Uint64 // the barrier for replies that wait for all replicas
 	sentinelAddress atomic.Pointer[string]
 	counting        atomic.Pointer[memcache.Server] // supplies the request counts and a pending flush_all; nil: not serving yet
+	serving         chan struct{}                   // closed when `counting` is set; the replicator is already running before that
 	subscribers     atomic.Pointer[redis.Server]    // its SlotsChanged is called for each new slot table; nil: not serving Redis yet
 }
 
 // bodySlack is the room for a request's overhead around the largest item.
 const bodySlack = 4 << 10
+
+var errStillStarting = errors.New("the node is still starting")
 
 var errClusterDir = errors.New("cluster.listen needs --data or cluster.dir, the folder in which the node stores its cluster state")
 
@@ -69,7 +72,7 @@ func (n *Node) openCluster() error {
 		return errClusterDir
 	}
 	p := &n.clusterPart
-	n.cluster = n.clusterNodes
+	n.cluster, p.serving = n.clusterNodes, make(chan struct{})
 	n.redis.functionSync.wake = make(chan struct{}, 1)
 	var err error
 	if p.turns, err = watchTurns(n.net, n.config.Loops); err != nil {

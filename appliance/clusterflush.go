@@ -14,14 +14,18 @@ import (
 const queryDelayedFlush = "delayed-flush"
 
 // reportSynced sends a pending flush_all to a new replica before the replica can become an owner. A node that joined
-// after the command, or was down, would otherwise keep its slots' items.
+// after the command, or was down, would otherwise keep its slots' items. A sync may finish while this node is still
+// starting. The report then waits, because the node has not yet restored its pending flush and its Redis functions.
 func (n *Node) reportSynced(ctx context.Context, c *topology.Copy) error {
-	if server := n.counting.Load(); server != nil {
-		if second, pending := server.PendingFlush(); pending {
-			_, err := n.member.Query(ctx, c.To, queryDelayedFlush, fmt.Append(nil, second, server.UnixMS(n.clocks.loop.NowMS())))
-			if err != nil && !errors.Is(err, member.ErrUnknownQuery) {
-				return err
-			}
+	select {
+	case <-n.serving:
+	case <-ctx.Done():
+		return errStillStarting
+	}
+	if second, pending := n.memcache.PendingFlush(); pending {
+		_, err := n.member.Query(ctx, c.To, queryDelayedFlush, fmt.Append(nil, second, n.memcache.UnixMS(n.clocks.loop.NowMS())))
+		if err != nil && !errors.Is(err, member.ErrUnknownQuery) {
+			return err
 		}
 	}
 	return n.redis.reportSynced(ctx, c)
@@ -34,7 +38,7 @@ func (n *Node) answerDelayedFlush(request []byte) ([]byte, error) {
 	}
 	server := n.counting.Load()
 	if server == nil {
-		return nil, errors.New("the node is still starting")
+		return nil, errStillStarting
 	}
 	loopMS := n.clocks.loop.NowMS()
 	aheadSeconds := (server.UnixMS(loopMS) - senderMS) / 1000 // all nodes must flush at the same moment, whatever their clocks say

@@ -1,10 +1,14 @@
 package appliance
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"testing"
 	"time"
 
+	"github.com/pandabeardb/panda/cluster/replica"
+	"github.com/pandabeardb/panda/cluster/topology"
 	"github.com/pandabeardb/panda/internal/testenv"
 )
 
@@ -36,6 +40,20 @@ func TestDelayedFlushReachesANodeThatJoins(t *testing.T) {
 	if got, pending := nodes[1].memcache.PendingFlush(); !pending || got < want || got > want+60 { // a slow query counts as clock skew
 		t.Errorf("the new node flushes at %d, want %d", got, want)
 	}
+}
+
+// The replicator runs while its node is still being assembled.
+func TestReplicatorWaitsUntilItsNodeServes(t *testing.T) {
+	startPrepared(t, func(n *Node) {
+		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Millisecond)
+		defer cancel()
+		if err := n.reportSynced(ctx, &topology.Copy{}); !errors.Is(err, errStillStarting) {
+			t.Errorf("reporting a sync: %v", err)
+		}
+		if err := n.redeliver([]replica.Delivery{{Key: []byte("k")}}); !errors.Is(err, errStillStarting) {
+			t.Errorf("putting back an element: %v", err)
+		}
+	}, memberSettings(t, "host")...)
 }
 
 func TestDelayedFlushFromANodeWithAnotherClock(t *testing.T) {

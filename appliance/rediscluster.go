@@ -216,15 +216,14 @@ func (n *Node) receipt(client uint64) link.Receipt {
 
 // redeliver puts back popped elements that may not have reached their clients. After an error the caller tries again.
 func (n *Node) redeliver(batch []replica.Delivery) error {
-	f := n.forward.Load()
-	if f == nil {
-		return errors.New("the node is still starting")
+	if n.counting.Load() == nil {
+		return errStillStarting
 	}
 	first, elements := batch[0], make([][]byte, len(batch))
 	for i, d := range batch {
 		elements[i] = d.Element
 	}
-	err := f.PutBack(first.DB, first.Source, first.Key, elements)
+	err := n.forward.Load().PutBack(first.DB, first.Source, first.Key, elements)
 	if errors.Is(err, forward.ErrWrongType) {
 		n.log.Warn("popped elements cannot be put back and are dropped, because their key now holds another type", "database", first.DB, "elements", len(batch))
 		return nil
