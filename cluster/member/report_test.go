@@ -21,7 +21,7 @@ func TestCloseEndsRunningReports(t *testing.T) {
 		Reports: map[string]func(context.Context) (any, error){ReportCheck: func(ctx context.Context) (any, error) {
 			close(began)
 			<-ctx.Done()
-			time.Sleep(100 * time.Millisecond) // the last step of a scan
+			<-time.After(100 * time.Millisecond) // stands for the last step of a scan
 			ended.Store(true)
 			return nil, ctx.Err()
 		}},
