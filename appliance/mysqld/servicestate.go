@@ -1,6 +1,7 @@
 package mysqld
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -12,7 +13,8 @@ import (
 	"github.com/pandabeardb/panda/disk"
 )
 
-// eachServer calls f with the node's own server, or with each of the node's replicas in shard order.
+// eachServer calls f with the node's own server, or with each of the node's replicas in shard order. It skips a replica
+// that is still being opened.
 func (s *Service) eachServer(f func(shard int, m *Server)) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
@@ -20,7 +22,9 @@ func (s *Service) eachServer(f func(shard int, m *Server)) {
 		f(homeShard, s.own)
 	}
 	for _, shard := range slices.Sorted(maps.Keys(s.replicas)) {
-		f(shard, s.replicas[shard])
+		if m := s.replicas[shard]; m.engine.SQL().ReplicaIsOpen() {
+			f(shard, m)
+		}
 	}
 }
 
@@ -131,7 +135,9 @@ func (s *Service) Snapshot(ctx context.Context, shard int, allowStale bool, whil
 
 // DataDir returns the absolute path of the node's own data directory or of its home shard, or "" if it has neither.
 func (s *Service) DataDir() string {
-	if m := s.server(homeShard); m != nil {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	if m := cmp.Or(s.replicas[homeShard], s.own); m != nil {
 		return m.DataDir()
 	}
 	return ""

@@ -169,8 +169,12 @@ func (s *Server) OpenReplica(o ReplicaOptions) (*Replica, error) {
 	if err == nil && moves != nil {
 		err = s.moves.load(moves)
 	}
+	s.replicaOpen.Store(err == nil)
 	return r, err
 }
+
+// ReplicaIsOpen reports whether OpenReplica has succeeded. Until then, other goroutines must not use a replica's server.
+func (s *Server) ReplicaIsOpen() bool { return s.replicaOpen.Load() }
 
 func (r *Replica) readState(o replicated.Options, adopt string) (replicated.State, error) {
 	state, err := replicated.ReadState(o.Folder)

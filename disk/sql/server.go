@@ -63,6 +63,7 @@ type Server struct {
 	serverIDChanged  atomic.Bool
 	slave            *slave.Slave    // nil before OpenSlave
 	replica          *Replica        // nil outside a cluster
+	replicaOpen      atomic.Bool     // see ReplicaIsOpen
 	virtualSchema    *virtual.Schema // may be nil
 	damage           damageLog
 	repeatedShapes   repeatedShapes
