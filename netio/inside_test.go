@@ -121,6 +121,7 @@ func TestBarrierMovesDuringPass(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer s.close()
+	s.started.Store(true) // the test runs the loop itself
 	l := s.loops[0]
 	move := func() {
 		barrier.Add(1)
