@@ -41,31 +41,28 @@ var (
 	errSilent        = errors.New("it does not answer")
 )
 
-// localReport produces a report of this node.
+// localReport produces a report of this node. A comparison of replicas may take minutes, so closing the node cancels it.
 func (n *Node) localReport(ctx context.Context, what string) ([]byte, error) {
-	f := n.config.Reports[what]
+	f, c := n.config.Reports[what], n.control
 	if f == nil {
 		return nil, errUnknownReport
 	}
-	v, err := f(ctx)
-	if err != nil {
-		return nil, err
-	}
-	return json.Marshal(v)
-}
-
-// serveReport sends a report to another node. A comparison of replicas may take minutes, so closing the node cancels it.
-func (c *control) serveReport(w http.ResponseWriter, r *http.Request) {
-	ctx, cancel := context.WithCancel(r.Context())
+	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(c.closing, cancel)()
-	writeResult(w, func() ([]byte, error) {
-		report, err := c.whileOpen(func() ([]byte, error) { return c.node.localReport(ctx, r.PathValue("what")) })
+	return c.whileOpen(func() ([]byte, error) {
+		v, err := f(ctx)
 		if c.closing.Err() != nil {
 			return nil, errSilent
+		} else if err != nil {
+			return nil, err
 		}
-		return report, err
+		return json.Marshal(v)
 	})
+}
+
+func (c *control) serveReport(w http.ResponseWriter, r *http.Request) {
+	writeResult(w, func() ([]byte, error) { return c.node.localReport(r.Context(), r.PathValue("what")) })
 }
 
 // fetchReport gets a report from a member, which may be this node.

@@ -13,6 +13,11 @@ import (
 
 // A report reads the store, which the node unmaps after Close.
 func TestCloseEndsRunningReports(t *testing.T) {
+	t.Run("for another node", func(t *testing.T) { testCloseEndsReport(t, false) })
+	t.Run("for the node itself", func(t *testing.T) { testCloseEndsReport(t, true) })
+}
+
+func testCloseEndsReport(t *testing.T, asksItself bool) {
 	began := make(chan struct{})
 	var ended atomic.Bool
 	n, err := Open(Config{
@@ -29,13 +34,16 @@ func TestCloseEndsRunningReports(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	first, err := joinNewCluster(t, n)
+	asker, err := joinNewCluster(t, n)
 	if err != nil {
 		t.Fatal(err)
 	}
+	if asksItself {
+		asker = n
+	}
 	failed := make(chan error, 1)
 	go func() {
-		_, err := first.fetchReport(t.Context(), n.State().Member(n.Self()), ReportCheck)
+		_, err := asker.fetchReport(t.Context(), n.State().Member(n.Self()), ReportCheck)
 		failed <- err
 	}()
 	select {
@@ -45,7 +53,7 @@ func TestCloseEndsRunningReports(t *testing.T) {
 	}
 	n.Close()
 	if !ended.Load() {
-		t.Error("Close returned while the report was running")
+		t.Fatal("Close returned while the report was running")
 	}
 	if err := <-failed; err == nil {
 		t.Error("the canceled report has succeeded")
