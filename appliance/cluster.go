@@ -45,7 +45,8 @@ type clusterPart struct {
 	confirmed       atomic.Uint64 // the barrier for replies that wait for all replicas
 	sentinelAddress atomic.Pointer[string]
 	counting        atomic.Pointer[memcache.Server] // supplies the request counts and a pending flush_all; nil: not serving yet
-	serving         chan struct{}                   // closed when `counting` is set; the replicator is already running before that
+	startEnded      chan struct{}                   // closed when the node serves or is abandoned; the replicator is already running before that
+	endStart        func()                          // closes startEnded; may be called twice
 	subscribers     atomic.Pointer[redis.Server]    // its SlotsChanged is called for each new slot table; nil: not serving Redis yet
 }
 
@@ -72,7 +73,8 @@ func (n *Node) openCluster() error {
 		return errClusterDir
 	}
 	p := &n.clusterPart
-	n.cluster, p.serving = n.clusterNodes, make(chan struct{})
+	n.cluster, p.startEnded = n.clusterNodes, make(chan struct{})
+	p.endStart = sync.OnceFunc(func() { close(p.startEnded) })
 	n.redis.functionSync.wake = make(chan struct{}, 1)
 	var err error
 	if p.turns, err = watchTurns(n.net, n.config.Loops); err != nil {

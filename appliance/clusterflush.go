@@ -15,10 +15,10 @@ const queryDelayedFlush = "delayed-flush"
 
 // reportSynced sends a pending flush_all to a new replica before the replica can become an owner. A node that joined
 // after the command, or was down, would otherwise keep its slots' items. A sync may finish while this node is still
-// starting. The report then waits, because the node has not yet restored its pending flush and its Redis functions.
+// starting. The report then waits, because the node may not have restored its pending flush and its Redis functions.
 func (n *Node) reportSynced(ctx context.Context, c *topology.Copy) error {
 	select {
-	case <-n.serving:
+	case <-n.startEnded:
 	case <-ctx.Done():
 		return errStillStarting
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"testing"
 	"time"
 
@@ -54,6 +55,23 @@ func TestReplicatorWaitsUntilItsNodeServes(t *testing.T) {
 			t.Errorf("putting back an element: %v", err)
 		}
 	}, memberSettings(t, "host")...)
+}
+
+// A node that is abandoned hands over its slots, for which its replicas must be reported as in sync.
+func TestAbandonedNodeDoesNotHoldBackItsReplicator(t *testing.T) {
+	set := memberSettings(t, "host", "admin.address", "", "redis.listen", "[]", "memcache.listen", "127.0.0.1", "memcache.port", "-1")
+	n, err := New(t.Context(), serveConfig(t, set...), slog.New(slog.DiscardHandler), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := n.abandon(); err != nil {
+		t.Error(err)
+	}
+	select {
+	case <-n.startEnded:
+	default:
+		t.Error("reports of syncs would still wait for the start")
+	}
 }
 
 func TestDelayedFlushFromANodeWithAnotherClock(t *testing.T) {

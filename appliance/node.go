@@ -270,7 +270,7 @@ func (n *Node) Start() error {
 	}
 	if n.member != nil {
 		n.counting.Store(n.memcache)
-		close(n.serving)
+		n.endStart()
 		n.member.Serve()
 	}
 	return nil

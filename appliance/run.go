@@ -222,6 +222,9 @@ func (n *Node) abandon() error {
 	ctx, cancel := context.WithTimeout(context.Background(), stopTimeout)
 	defer cancel()
 	n.putBackAtEnd()
+	if n.member != nil {
+		n.endStart() // before it stops, the node waits until its replicas count as in sync
+	}
 	return n.Stop(ctx)
 }
 
