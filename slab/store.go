@@ -160,7 +160,7 @@ type Store struct {
 	deadTrees     deadTrees
 }
 
-// Handle is one event loop's access to the store. It is not safe for concurrent use, except for Release.
+// Handle is one event loop's access to the store. Other goroutines may call only Key, Look, LookDatabases and Release.
 type Handle struct {
 	s      *Store
 	domain *domain

@@ -15,19 +15,32 @@ type Cursor struct {
 // Walk calls f with the live items in about the given number of buckets after the cursor, each under its shard lock,
 // and reports whether the walk is complete. The store may change between calls, but an item that exists throughout is
 // visited once. f must not call the store. If f returns false, Walk stops, and the next call starts with the same item.
+// Any goroutine may call it, but it blocks while a script holds a shard; an event loop uses Handle.Walk.
+func (s *Store) Walk(c *Cursor, nowMS int64, buckets int, f func(Item) bool) (done bool) {
+	return s.walk(nil, c, nowMS, buckets, f)
+}
+
+// Walk is like Store.Walk, but waits for locks with Handle.Patience. Only the Handle's own loop may call it.
 func (h *Handle) Walk(c *Cursor, nowMS int64, buckets int, f func(Item) bool) (done bool) {
-	for ; buckets > 0; buckets-- {
-		if c.shard >= len(h.s.shards) {
-			return true
+	return h.s.walk(h, c, nowMS, buckets, f)
+}
+
+// walk takes the locks through h, unless h is nil.
+func (s *Store) walk(h *Handle, c *Cursor, nowMS int64, buckets int, f func(Item) bool) (done bool) {
+	for ; buckets > 0 && c.shard < len(s.shards); buckets-- {
+		sh := &s.shards[c.shard]
+		if h == nil {
+			sh.lock()
+		} else {
+			h.lockShard(&Key{Slot: uint16(c.shard)})
 		}
-		sh := h.lockShard(&Key{Slot: uint16(c.shard)})
 		goOn := sh.walkHome(c, nowMS, f)
 		sh.mu.Unlock()
 		if !goOn {
 			return false
 		}
 	}
-	return c.shard >= len(h.s.shards)
+	return c.shard >= len(s.shards)
 }
 
 // walkItem is an item with the hash by which the walk sorts it.

@@ -137,7 +137,7 @@ func (r *replay) eachItem(visit func(item *record.Record, stored uint16) error) 
 	var items []record.Record
 	nowMS := time.Now().UnixMilli()
 	for cursor, done := (slab.Cursor{Whole: true}), false; !done; items = items[:0] {
-		done = r.store.Handle(0).Walk(&cursor, nowMS, walkBuckets, func(it slab.Item) bool {
+		done = r.store.Walk(&cursor, nowMS, walkBuckets, func(it slab.Item) bool {
 			if r.isFlushedCacheItem(it) {
 				return true
 			}

@@ -392,7 +392,7 @@ func (k *Keyspace) isEmpty() bool { return len(k.functions()) == 0 && !k.hasKeys
 func (k *Keyspace) hasKeys(slots *slotSet) (found bool) {
 	databases := k.Store.Databases()
 	for cursor, done := (slab.Cursor{Whole: true}), false; !done && !found; {
-		done = k.Store.Handle(0).Walk(&cursor, time.Now().UnixMilli(), walkBuckets, func(it slab.Item) bool {
+		done = k.Store.Walk(&cursor, time.Now().UnixMilli(), walkBuckets, func(it slab.Item) bool {
 			if slots == nil || slots[slotOf(it.Stamp())] {
 				_, found = clientDatabase(databases, it.DB())
 			}

@@ -147,8 +147,8 @@ func (k *Keyspace) scanItems(q *request, each func(row, error)) (more bool) {
 		}
 		each(r, err)
 	}
-	h := k.Store.Handle(0)
 	if q.Single {
+		h := k.Store.Handle(0)
 		for _, db := range [...]uint16{0, slab.CacheDB} {
 			key := h.Key(db, q.Key)
 			h.Look(&key, k.Store.NowMS(), show)
@@ -156,7 +156,7 @@ func (k *Keyspace) scanItems(q *request, each func(row, error)) (more bool) {
 		return false
 	}
 	cursor := slab.CursorOf(q.Cursor)
-	more = !h.Walk(&cursor, k.Store.NowMS(), buckets, func(it slab.Item) bool {
+	more = !k.Store.Walk(&cursor, k.Store.NowMS(), buckets, func(it slab.Item) bool {
 		show(it)
 		return true
 	})

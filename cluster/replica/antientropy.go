@@ -65,9 +65,14 @@ func (r *Replicator) newChecksummer(slots *slotSet, untilMS int64) *checksummer 
 	return s
 }
 
+// A walker is a loop's slab.Handle, or the slab.Store for other goroutines.
+type walker interface {
+	Walk(c *slab.Cursor, nowMS int64, buckets int, f func(slab.Item) bool) (done bool)
+}
+
 // walk adds the next few items to the checksums and reports whether it has finished.
-func (s *checksummer) walk(h *slab.Handle) (done bool) {
-	return h.Walk(&s.cursor, 0, checksumBuckets, func(it slab.Item) bool {
+func (s *checksummer) walk(w walker) (done bool) {
+	return w.Walk(&s.cursor, 0, checksumBuckets, func(it slab.Item) bool {
 		slot, expiry := it.Stamp()&slotMask, it.ExpiresAtMS()
 		if !s.slots.has(uint16(slot)) || expiry != 0 && expiry < s.untilMS {
 			return true
@@ -210,7 +215,7 @@ func (r *Replicator) compare(ctx context.Context, which map[route.NodeID]*slotSe
 	until := time.Now().Add(expiryMargin + scanTime).UnixMilli()
 	r.env.Stream.Flush()
 	own := r.newChecksummer(&all, until)
-	for !own.walk(r.env.Store.Handle(0)) {
+	for !own.walk(r.env.Store) {
 		if err := ctx.Err(); err != nil {
 			return c, err
 		}

@@ -213,7 +213,7 @@ func (snd *sender) resetReplica(c *syncJob) (done bool) {
 // the copy is complete.
 func (snd *sender) copyItems(c *syncJob) (done bool) {
 	if !c.scanned {
-		c.scanned = snd.env.Store.Handle(0).Walk(&c.cursor, snd.copyTimeMS(), walkBuckets, func(it slab.Item) bool {
+		c.scanned = snd.env.Store.Walk(&c.cursor, snd.copyTimeMS(), walkBuckets, func(it slab.Item) bool {
 			if c.batch.Full() || c.flash.isFull() {
 				return false
 			}

@@ -396,9 +396,9 @@ type walk struct {
 
 // run scans the whole store.
 func (w *walk) run(rest func(time.Duration) bool) error {
-	handle := w.k.store.Handle(0) // the scan uses the handle only to reach the store
+	handle := w.k.store.Handle(0) // used only for read-only lookups
 	for since := time.Now(); ; {
-		done := handle.Walk(&w.cursor, noExpiryMS, walkBuckets, w.add)
+		done := w.k.store.Walk(&w.cursor, noExpiryMS, walkBuckets, w.add)
 		if err := w.addParts(handle); err != nil {
 			return err
 		}

@@ -113,7 +113,7 @@ func NewWalker(store *slab.Store, shared *Shared) *Walker {
 // is visited once. Pass true for `locked` if the caller has locked all keys and called End.
 func (w *Walker) Next(nowMS int64, buckets int, locked bool, f func(*View) bool) (done bool) {
 	w.view.c.s.nowMS = nowMS
-	walk := w.h.Walk
+	walk := w.view.c.s.store.Walk
 	if locked {
 		walk = w.h.WalkLocked
 	}
