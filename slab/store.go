@@ -160,7 +160,8 @@ type Store struct {
 	deadTrees     deadTrees
 }
 
-// Handle is one event loop's access to the store. Other goroutines may call only Key, Look, LookDatabases and Release.
+// Handle is one event loop's access to the store. Other goroutines may call only Key, Look, LookDatabases, Release, and
+// the methods that read a locked object's nodes.
 type Handle struct {
 	s      *Store
 	domain *domain

@@ -173,7 +173,7 @@ func (s *Server) OpenReplica(o ReplicaOptions) (*Replica, error) {
 	return r, err
 }
 
-// ReplicaIsOpen reports whether OpenReplica has succeeded. Until then, the server's binary log is still being set up.
+// ReplicaIsOpen reports whether OpenReplica has succeeded. Until then, other goroutines must not use the binary log.
 func (s *Server) ReplicaIsOpen() bool { return s.replicaOpen.Load() }
 
 func (r *Replica) readState(o replicated.Options, adopt string) (replicated.State, error) {

@@ -110,7 +110,8 @@ func NewWalker(store *slab.Store, shared *Shared) *Walker {
 
 // Next calls f with the keys in about the given number of index buckets, each under its lock, and reports whether the
 // walk is complete. If f returns false, the next call starts with the same key. A key that exists throughout the walk
-// is visited once. Pass true for `locked` if the caller has locked all keys and called End.
+// is visited once. Pass true for `locked` if the caller has locked all keys and called End. Otherwise Next blocks on
+// locks, so an event loop must not call it.
 func (w *Walker) Next(nowMS int64, buckets int, locked bool, f func(*View) bool) (done bool) {
 	w.view.c.s.nowMS = nowMS
 	walk := w.view.c.s.store.Walk
