@@ -352,6 +352,35 @@ func TestOtherRepairCrashed(t *testing.T) {
 	must(t, err)
 }
 
+// A repair that crashes between its two renames leaves its index file, which turns off the table's checksums in every later
+// recovery. That file must go, even if the old index file happens to fit the new data file.
+func TestIndexOfCrashedRepairIsRemoved(t *testing.T) {
+	const leftover = "t" + RepairSuffix + ".MYI"
+	for _, wasOpen := range []bool{true, false} {
+		m, definition := newMemoryTable(t)
+		e := Open(m, Options{Write: true})
+		workAndClose(t, e, definition, rand.New(rand.NewPCG(1, 12)), 9, 100)
+		want, err := answers(m, definition)
+		must(t, err)
+		index := contentOf(t, m, "t.MYI")
+		replace(t, m, leftover, index)
+		if wasOpen {
+			copy(index[stateAt:], []byte{0, 1})
+			replace(t, m, "t.MYI", index)
+		}
+		e.DiscardRepair("t")
+		if _, err := m.Open(leftover, dio.ReadOnly); (err == nil) != wasOpen {
+			t.Errorf("was open: %t: before the recovery, opening the leftover gives %v", wasOpen, err)
+		}
+		if got, err := answers(m, definition); err != nil || len(got) != len(want) {
+			t.Errorf("was open: %t: the answers have %d bytes, want %d: %v", wasOpen, len(got), len(want), err)
+		}
+		if _, err := m.Open(leftover, dio.ReadOnly); err == nil {
+			t.Errorf("was open: %t: the leftover remains", wasOpen)
+		}
+	}
+}
+
 // If just one of a closed table's files was replaced by an older version, the table is refused until it is repaired.
 func TestOlderFileIsRefused(t *testing.T) {
 	for _, name := range []string{"t.MYD", "t.MYI"} {

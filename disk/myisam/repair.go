@@ -46,7 +46,11 @@ func (e *Engine) settle(t *disk.Table) (*Header, error) {
 	if err := e.undoInterruptedUpdate(t.Path, h); err != nil {
 		return nil, err
 	}
-	whole := h.State.Changed&stateCrashed == 0
+	isInterrupted, err := e.isRepairInterrupted(t.Path) // then repeat the repair, which also removes its leftover
+	if err != nil {
+		return nil, err
+	}
+	whole := h.State.Changed&stateCrashed == 0 && !isInterrupted
 	var mismatch error // a wrong checksum in rows that the crash cannot have touched
 	_, err = e.Verify(t, func(err error) {
 		if whole = whole && (errors.Is(err, ErrOpen) || errors.Is(err, errOverfilled)); mismatch == nil && isInData(err) {
@@ -260,7 +264,12 @@ func (e *Engine) DiscardRepair(table string) {
 		return
 	}
 	data.Close()
-	if isInterrupted, err := e.isRepairInterrupted(table); err == nil && !isInterrupted {
+	isNeeded, err := e.isRepairInterrupted(table)
+	if isNeeded {
+		h, failed := ReadHeader(e.disk, table+".MYI")
+		isNeeded = failed != nil || h.unclean()
+	}
+	if err == nil && !isNeeded {
 		e.removeRepairFiles(table)
 	}
 }
