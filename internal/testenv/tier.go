@@ -91,11 +91,14 @@ func Seed(t testing.TB) uint64 {
 			t.Fatalf("PANDA_TEST_SEED: %v", err)
 		}
 	} else if Long() {
-		seed = uint64(rand.Uint32())
+		seed = longSeed
 	}
 	t.Logf("PANDA_TEST_SEED=%d", seed)
 	return seed
 }
+
+// longSeed is drawn once per process, so that one value replays a test that asks for a seed in several places.
+var longSeed = uint64(rand.Uint32())
 
 // PinnedSeed is like Seed, but returns `long` in the long tier. It is for comparisons in which most new seeds find an
 // accident of the original that has no name yet. PANDA_TEST_SEED still starts a search, whose findings a person must read.
