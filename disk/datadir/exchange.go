@@ -267,7 +267,7 @@ func (d *Dir) removeLeftovers() error {
 				err = errors.Join(err, d.settleTriggerMove(table))
 			} else if tempFilePattern.MatchString(f.Name()) {
 				err = errors.Join(err, d.removeIfExists(at))
-			} else if table, ok := strings.CutSuffix(strings.TrimSuffix(strings.TrimSuffix(at, ".MYD"), myisam.SumsSuffix), myisam.RepairSuffix); ok {
+			} else if table, ok := myisam.RepairedTable(at); ok {
 				d.myisam.DiscardRepair(table)
 			} else if isLostMark(f) {
 				err = errors.Join(err, d.removeStaleLostMark(at))

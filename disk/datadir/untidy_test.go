@@ -115,6 +115,20 @@ func TestDropSchemaWithLeftoversOfMySQL(t *testing.T) {
 	}
 }
 
+func TestStartRemovesEachLeftoverOfARepair(t *testing.T) {
+	root := closedDirectory(t)
+	for _, end := range []string{".MYI", ".MYD", ".crc.opt"} {
+		leftover := root + "/s/m#repaired" + end
+		mustSucceed(t, os.WriteFile(leftover, nil, 0o600))
+		d, err := Open(root, Options{Write: true})
+		mustSucceed(t, err)
+		mustSucceed(t, d.Close())
+		if _, err := os.Stat(leftover); !errors.Is(err, os.ErrNotExist) {
+			t.Errorf("%s remains: %v", leftover, err)
+		}
+	}
+}
+
 func TestMissingSystemFile(t *testing.T) {
 	root := closedDirectory(t)
 	whole, err := os.ReadFile(root + "/ibdata1")

@@ -7,6 +7,7 @@ import (
 	"io"
 	"io/fs"
 	"path"
+	"strings"
 	"time"
 
 	"github.com/pandabeardb/panda/disk"
@@ -15,6 +16,19 @@ import (
 
 // RepairSuffix is appended to a table's name to name its replacement files.
 const RepairSuffix = "#repaired"
+
+// repairFileEnds are the extensions of the replacement files.
+var repairFileEnds = []string{".MYI", ".MYD", SumsSuffix}
+
+// RepairedTable returns the table for which a repair would create the given file.
+func RepairedTable(file string) (table string, ok bool) {
+	for _, end := range repairFileEnds {
+		if table, ok = strings.CutSuffix(file, RepairSuffix+end); ok {
+			return table, true
+		}
+	}
+	return "", false
+}
 
 // BackupName returns the name under which a repair that runs now keeps a table's old data file.
 func BackupName(table string) string { return table + time.Now().Format("-060102150405") + ".BAK" }
@@ -46,11 +60,7 @@ func (e *Engine) settle(t *disk.Table) (*Header, error) {
 	if err := e.undoInterruptedUpdate(t.Path, h); err != nil {
 		return nil, err
 	}
-	isInterrupted, err := e.isRepairInterrupted(t.Path) // then repeat the repair, which also removes its leftover
-	if err != nil {
-		return nil, err
-	}
-	whole := h.State.Changed&stateCrashed == 0 && !isInterrupted
+	whole := h.State.Changed&stateCrashed == 0
 	var mismatch error // a wrong checksum in rows that the crash cannot have touched
 	_, err = e.Verify(t, func(err error) {
 		if whole = whole && (errors.Is(err, ErrOpen) || errors.Is(err, errOverfilled)); mismatch == nil && isInData(err) {
@@ -62,6 +72,9 @@ func (e *Engine) settle(t *disk.Table) (*Header, error) {
 	}
 	if whole {
 		err = e.closeProperly(t.Path, h)
+		if isInterrupted, _ := e.isRepairInterrupted(t.Path); isInterrupted && err == nil { // the old index fits the new rows
+			e.removeRepairFiles(t.Path)
+		}
 	} else {
 		var n copyCounts
 		if n, err = e.repair(t, &h.State, e.backUp); err == nil && (n.hasGaps || n.duplicates > 0) && e.warn != nil {
@@ -277,7 +290,7 @@ func (e *Engine) DiscardRepair(table string) {
 // removeRepairFiles removes what an interrupted repair has left of a table. It looks for the files first, because a data
 // directory may record even a removal that fails.
 func (e *Engine) removeRepairFiles(table string) {
-	for _, end := range []string{".MYI", ".MYD", SumsSuffix} {
+	for _, end := range repairFileEnds {
 		name := table + RepairSuffix + end
 		f, err := e.disk.Open(name, dio.ReadOnly)
 		if err == nil {
