@@ -2,8 +2,8 @@ package testenv
 
 import (
 	"fmt"
+	"hash/maphash"
 	"math"
-	"math/rand/v2"
 	"os"
 	"strconv"
 	"testing"
@@ -91,14 +91,14 @@ func Seed(t testing.TB) uint64 {
 			t.Fatalf("PANDA_TEST_SEED: %v", err)
 		}
 	} else if Long() {
-		seed = longSeed
+		seed = uint64(uint32(maphash.String(longSeeds, t.Name())))
 	}
 	t.Logf("PANDA_TEST_SEED=%d", seed)
 	return seed
 }
 
-// longSeed is drawn once per process, so that one value replays a test that asks for a seed in several places.
-var longSeed = uint64(rand.Uint32())
+// longSeeds gives each test one seed per process, so that one value replays a test that calls Seed in several places.
+var longSeeds = maphash.MakeSeed()
 
 // PinnedSeed is like Seed, but returns `long` in the long tier. It is for comparisons in which most new seeds find an
 // accident of the original that has no name yet. PANDA_TEST_SEED still starts a search, whose findings a person must read.
