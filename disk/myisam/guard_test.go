@@ -372,13 +372,24 @@ func TestIndexOfCrashedRepairIsRemoved(t *testing.T) {
 		if _, err := m.Open(leftover, dio.ReadOnly); (err == nil) != wasOpen {
 			t.Errorf("was open: %t: before the recovery, opening the leftover gives %v", wasOpen, err)
 		}
-		if got, err := answers(m, definition); err != nil || len(got) != len(want) {
-			t.Errorf("was open: %t: the answers have %d bytes, want %d: %v", wasOpen, len(got), len(want), err)
+		m.SetSpace(1) // the recovery must not copy the table
+		if got, err := answers(m, definition); err != nil || !bytes.Equal(got, want) {
+			t.Errorf("was open: %t: the answers have changed (%v)", wasOpen, err)
 		}
 		if _, err := m.Open(leftover, dio.ReadOnly); err == nil {
 			t.Errorf("was open: %t: the leftover remains", wasOpen)
 		}
 	}
+}
+
+// Without a readable header, the start cannot tell whether the table's recovery needs the leftover.
+func TestIndexOfCrashedRepairStaysBesideADamagedOne(t *testing.T) {
+	m, _ := newMemoryTable(t)
+	replace(t, m, "t"+RepairSuffix+".MYI", contentOf(t, m, "t.MYI"))
+	replace(t, m, "t.MYI", nil)
+	Open(m, Options{Write: true}).DiscardRepair("t")
+	_, err := m.Open("t"+RepairSuffix+".MYI", dio.ReadOnly)
+	must(t, err)
 }
 
 // If just one of a closed table's files was replaced by an older version, the table is refused until it is repaired.

@@ -72,7 +72,7 @@ func (e *Engine) settle(t *disk.Table) (*Header, error) {
 	}
 	if whole {
 		err = e.closeProperly(t.Path, h)
-		if isInterrupted, _ := e.isRepairInterrupted(t.Path); isInterrupted && err == nil { // the old index fits the new rows
+		if isInterrupted, _ := e.isRepairInterrupted(t.Path); isInterrupted && err == nil { // no repair follows to remove the leftover
 			e.removeRepairFiles(t.Path)
 		}
 	} else {

@@ -80,8 +80,8 @@ func Scale(gate, long int) int {
 	return int(math.Ceil(float64(n) * factor))
 }
 
-// Seed returns the seed of a random test: PANDA_TEST_SEED if that is set, a new one in the long
-// tier, and otherwise a fixed one. The seed is logged, so a failure can be replayed.
+// Seed returns the seed of a random test: PANDA_TEST_SEED if that is set, in the long tier a new one for each test
+// and process (so -count repeats it), and otherwise a fixed one. The seed is logged, so a failure can be replayed.
 func Seed(t testing.TB) uint64 {
 	t.Helper()
 	seed := uint64(gateSeed)
