@@ -126,7 +126,10 @@ func TestSlaveFillsSpreadDatabases(t *testing.T) {
 		Rest(5 * time.Second)
 		back()
 		c.AwaitSettled()
+		stop() // on a busy machine the slave is slower than the writer, and its lag would grow with each round
 		awaitMaster(t, c, master)
+		stop = writeToMaster(t, master, true)
+		Rest(time.Second) // the next fault must hit a busy slave
 	}
 	stop()
 	awaitMaster(t, c, master)
