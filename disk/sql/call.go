@@ -34,8 +34,8 @@ func (h *programHost) withLocals(l *programs.Locals, do func() error) error {
 	defer func() { h.session.calls.locals, h.session.stmt.usedTable = locals, usedTable }()
 	h.session.calls.locals, h.session.stmt.usedTable = l, false
 	isPart := atomicPart{h.session}.isRunning()
-	if !isPart && !h.session.calls.inSubStatement() { // each step of a procedure is a statement of its own
-		clear(h.session.stmt.tablesInUse)
+	if !isPart { // each step of a program is a statement of its own
+		h.session.stmt.tables.beginStatement(h.session.calls.subStatementDepth)
 	}
 	err := do()
 	if h.session.stmt.usedTable {

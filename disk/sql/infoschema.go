@@ -95,6 +95,7 @@ func (s infoSchemaHost) Table(schema, name string) (*planner.Source, error) {
 		return found, err
 	}
 	defer s.locks.releaseSince(len(s.locks.owner.TransactionLocks)) // an open transaction must not block DDL on the view's tables
+	defer s.stmt.tables.forgetSince(len(s.stmt.tables.uses))        // the statement reads no rows of them
 	seen := planner.Source{Schema: found.Schema, Name: found.Name, View: found.View}
 	if seen.Table, err = s.describeView(found); err != nil && isClosed(s.evalSession.Killed) {
 		return nil, disk.ErrKilled

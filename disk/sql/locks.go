@@ -58,7 +58,7 @@ func (s *Session) acquireOrCheckLocked(schema, name, alias string, mode mdl.Mode
 // lockMergeChildren locks the underlying tables of a MERGE table.
 func (s *Session) lockMergeChildren(source *planner.Source, mode mdl.Mode) error {
 	for _, part := range tablecache.MergeChildren(source) {
-		s.stmt.usesMergeTable = true
+		s.stmt.tables.hasMerge = true
 		if err := s.acquireMDL(part.Schema, part.Table, "", mode); err != nil {
 			return err
 		}

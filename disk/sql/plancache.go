@@ -160,7 +160,7 @@ func (s *Session) lookupPlan(tree any, parameters []values.Value) (*cachedPlan, 
 		return nil, nil
 	}
 	if k.plan == nil { // lockWriteTargets has already locked the statement's only table
-		s.stmt.tablesInUse[k.sources[0]] = true
+		s.stmt.tables.add(k.sources[0], s.calls.subStatementDepth)
 		return k, nil
 	}
 	if err := s.lockPlanTables(k); err != nil || len(k.sources) > 0 && k.planDependencies != s.planDependencies() { // DDL may have run during the wait
@@ -245,6 +245,7 @@ func (s *Session) planUpdateOrDelete(tree ast.Statement, parameters []values.Val
 func (s *Session) lockPlanTables(k *cachedPlan) error {
 	s.stmt.usedTable = s.stmt.usedTable || len(k.sources) > 0
 	for _, source := range k.sources {
+		s.stmt.tables.add(source, s.calls.subStatementDepth)
 		if s.tempTables[tempKey(source.Schema, source.Name)] == source {
 			continue
 		}
@@ -257,9 +258,6 @@ func (s *Session) lockPlanTables(k *cachedPlan) error {
 		}
 		if err := s.lockMergeChildren(source, mode); err != nil {
 			return err
-		}
-		if !s.calls.inSubStatement() {
-			s.stmt.tablesInUse[source] = true
 		}
 		if err := s.lockDataOf(source); err != nil {
 			return err

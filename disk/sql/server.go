@@ -182,7 +182,7 @@ func (s *Server) LastID() uint64 { return s.lastConnectionID.Load() }
 // Connect starts a session for a client. hangUp closes its connection.
 func (s *Server) Connect(c *Client, hangUp func()) (*Session, error) {
 	session := &Session{server: s, client: c, schema: c.InheritedSchema, disconnect: hangUp, command: "Query", tempTables: map[string]*planner.Source{}, prepared: map[string]*Prepared{}}
-	session.stmt.tablesInUse, session.locks.manager = map[*planner.Source]bool{}, s.locks
+	session.locks.manager = s.locks
 	settings := s.variables
 	if c.internal {
 		settings = defaultSettings()

@@ -73,37 +73,24 @@ type statement struct {
 	warnings             programs.DiagnosticsArea
 	reads, previousReads eval.HandlerStats
 	scope                lockScope
-	tablesInUse          map[*planner.Source]bool // its functions and triggers may not change these
-	usesMergeTable       bool                     // different tables may therefore share rows
-	usedTable            bool                     // it names a table, and therefore clears the previous warnings
-	astReusable          bool                     // its AST may run again, so its plan is worth caching
-	readsNoRows          bool                     // it opens its table only for the definition
-	inShow               bool                     // it is a SHOW that is being answered from information_schema
-	callsFunction        bool                     // it calls a stored function
-	atomic               bool                     // an atomicPart is running
-	lacksInput           bool                     // LOAD DATA cannot open its file, and has the same error as a table without its file
-	inExplain            bool                     // it is an EXPLAIN
-	outParameters        bool                     // the current result has the OUT parameters of a CALL
-	moreResults          bool                     // another result follows the current one
-	status               Status                   // reused by point selects and UPDATE, so that they allocate no Status
+	tables               tablesInUse
+	usedTable            bool   // it names a table, and therefore clears the previous warnings
+	astReusable          bool   // its AST may run again, so its plan is worth caching
+	readsNoRows          bool   // it opens its table only for the definition
+	inShow               bool   // it is a SHOW that is being answered from information_schema
+	callsFunction        bool   // it calls a stored function
+	atomic               bool   // an atomicPart is running
+	lacksInput           bool   // LOAD DATA cannot open its file, and has the same error as a table without its file
+	inExplain            bool   // it is an EXPLAIN
+	outParameters        bool   // the current result has the OUT parameters of a CALL
+	moreResults          bool   // another result follows the current one
+	status               Status // reused by point selects and UPDATE, so that they allocate no Status
 }
 
 func (st *statement) reset() {
 	st.warnings.BeginStatement()
-	st.usedTable, st.usesMergeTable, st.callsFunction, st.lacksInput, st.scope = false, false, false, false, lockScope{}
-	clear(st.tablesInUse)
-}
-
-// usesRowsOf reports whether the statement uses a table, directly or through a MERGE table.
-func (st *statement) usesRowsOf(source *planner.Source) bool {
-	if st.usesMergeTable {
-		for used := range st.tablesInUse {
-			if used.SharesRows(source) {
-				return true
-			}
-		}
-	}
-	return st.tablesInUse[source]
+	st.usedTable, st.tables.hasMerge, st.callsFunction, st.lacksInput, st.scope = false, false, false, false, lockScope{}
+	st.tables.beginStatement(0)
 }
 
 // publishWarningCounts sets @@warning_count and @@error_count, if the conditions have changed.
@@ -477,9 +464,7 @@ func (s tableOpener) open(schema, name, alias string, mode mdl.Mode) (*planner.S
 			return nil, err
 		}
 		s.session.plans.openedTables = append(s.session.plans.openedTables, t)
-		if !s.session.calls.inSubStatement() && s.session.evalSession.Personality.HasRevisedPrivileges() { // see checkTemporaryUnused
-			s.session.stmt.tablesInUse[t] = true
-		}
+		s.session.stmt.tables.add(t, s.session.calls.subStatementDepth)
 		return t, nil
 	}
 	at, err := s.session.server.tables.ResolveName(schema, name)
@@ -517,9 +502,7 @@ func (s tableOpener) open(schema, name, alias string, mode mdl.Mode) (*planner.S
 	}
 	if err == nil {
 		s.session.plans.openedTables = append(s.session.plans.openedTables, found)
-		if !s.session.calls.inSubStatement() {
-			s.session.stmt.tablesInUse[found] = true
-		}
+		s.session.stmt.tables.add(found, s.session.calls.subStatementDepth)
 	}
 	return found, err
 }

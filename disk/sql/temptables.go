@@ -42,11 +42,11 @@ func (s *Session) temporaryTableCount() int {
 // tempKey returns the key of a table in Session.tempTables. A name may contain a dot, but no zero byte.
 func tempKey(schema, name string) string { return schema + "\x00" + name }
 
-// checkTemporaryUnused keeps a function or trigger from dropping a temporary table that the calling statement uses. That
+// checkTemporaryUnused keeps a function or trigger from dropping a temporary table that a calling statement uses. That
 // statement would take it for the permanent table of the same name.
 func (s schemaChange) checkTemporaryUnused(tables []*ast.TableName) error {
 	for _, t := range tables {
-		if s.calls.inSubStatement() && s.stmt.tablesInUse[s.tempTables[tempKey(s.resolveSchema(t.Schema), t.Name)]] {
+		if source := s.tempTables[tempKey(s.resolveSchema(t.Schema), t.Name)]; source != nil && s.stmt.tables.usedByCaller(source, s.calls.subStatementDepth) {
 			return errno.New(errno.CantReopenTable, t.Name)
 		}
 	}

@@ -49,7 +49,10 @@ func openWriterIn(s *Session, w *dml.Writer, ctx *eval.Context, source *planner.
 	if err != nil {
 		return nil, err
 	}
-	if s.calls.inSubStatement() && s.stmt.usesRowsOf(source) {
+	if s.stmt.tables.usedByCaller(source, s.calls.subStatementDepth) {
+		if !permanent {
+			return nil, errno.New(errno.CantReopenTable, source.Name)
+		}
 		return nil, errno.New(errno.CantUpdateUsedTableInSfOrTrg, source.Name)
 	}
 	if err := s.beforeReplicatedWrite(source); err != nil {
