@@ -636,6 +636,7 @@ func (s schemaChange) insertSelected(q *ast.CreateTable, source *planner.Source,
 	if err != nil {
 		return nil, err
 	}
+	s.stmt.tables.add(source, s.calls.subStatementDepth)
 	i := dml.NewCreateSelect(w, query, q.Replace)
 	if !q.Temporary {
 		s.allowBulkLoad(i)

@@ -9,10 +9,11 @@ import (
 // tablesInUse lists the tables of the running statement and of the statements that called it. A function or trigger may
 // not change a table that one of its callers uses, because the caller holds rows and positions of that table.
 //
-// A statement's depth is the number of functions and triggers that it runs in.
+// A statement's depth is the number of functions and triggers that it runs in. The entries of a statement that has ended
+// remain until the next one begins at its depth or at a smaller one.
 type tablesInUse struct {
 	uses     []tableUse
-	hasMerge bool // one of them is a MERGE table, so different tables may share rows
+	hasMerge bool // one of them may be a MERGE table, so different tables may share rows
 }
 
 type tableUse struct {
