@@ -94,7 +94,7 @@ func TestClusterSuite(t *testing.T) {
 				command.Dir = work
 				command.Env = append(suiteEnvironment(t, name), "T_MEMD_USE_DAEMON="+nodes[i%len(nodes)].address)
 				began := time.Now()
-				text, err := run(t, command, suiteLimit)
+				text, err := run(t, command, 4*suiteLimit) // a request passes through several processes, and each waits for a core
 				r := parseTAP(text)
 				r.err, r.took = err, time.Since(began)
 				return r
