@@ -102,6 +102,7 @@ func TestOnlyInterruptedDDLExcusesACopy(t *testing.T) {
 		halts + replicaDiffers + "entry 7: Duplicate entry":                                                        1,
 		halts + "it has a damaged or wrong table":                                                                  1,
 		"[mysql] the replica's directory cannot be used: " + replicaDiffers + "its binary log is incomplete":       1,
+		"[mysql] an attempt to move a database failed: the copy of d.t differs from the original":                  1,
 		halts + replicaDiffers + "while it was the leader, it changed table d.t, and the change was not committed": 0,
 		halts + replicaDiffers + "a crash interrupted a statement on d.t":                                          0,
 		"installed a copy of the data":                                                                             0,

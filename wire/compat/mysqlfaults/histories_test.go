@@ -268,13 +268,13 @@ func (r *trial) requireMoved(s *shop) {
 }
 
 var (
-	divergence     = regexp.MustCompile(`.*(a table differs|differed from the leader's|cannot read a table|does not match the cluster's log|the replica halts|cannot be used|panic).*`)
+	divergence     = regexp.MustCompile(`.*(a table differs|differed from the leader's|differs from the original|cannot read a table|does not match the cluster's log|the replica halts|cannot be used|panic).*`)
 	interruptedDDL = regexp.MustCompile(`and the change was not committed|a crash interrupted a statement on|has kept the changes of an interrupted statement`)
 )
 
-// findDivergence returns a log's lines about replicas that were damaged or differed from the others. Such replicas are
-// repaired, so a later check would not detect them. The manual allows such damage only after interrupted DDL; the
-// result `excused` counts those lines.
+// findDivergence returns a log's lines about replicas that were damaged or differed from the others, and about moved
+// tables whose copy differed from the source. The server copies such data again, so a later check would not detect the
+// fault. The manual allows such damage only after interrupted DDL; the result `excused` counts those lines.
 func findDivergence(log string) (lines []string, excused int) {
 	all := divergence.FindAllString(log, -1)
 	lines = slices.DeleteFunc(all, interruptedDDL.MatchString)
