@@ -26,13 +26,19 @@ local function show(v, depth)
 end
 local function out(...) local parts = {} for i = 1, select("#", ...) do parts[i] = show((select(i, ...)), 0) end log[#log + 1] = table.concat(parts, " ") end
 local function cut(v) return type(v) == "string" and v:sub(1, 40) or v end
-local function flat(v) return type(v) == "table" and "table" or v end -- packing a table that contains itself can take hours
-local function hasLargeKey(v, seen)
-  if type(v) ~= "table" or seen[v] then return false end
+local function flat(v) return type(v) == "table" and "table" or cut(v) end -- packing a table that contains itself can take hours
+local function size(v, seen)
+  if type(v) == "string" then return #v end
+  if type(v) ~= "table" or seen[v] then return 1 end
   seen[v] = true
-  for key, item in pairs(v) do if type(key) == "number" and key >= 2^31 or hasLargeKey(item, seen) then return true end end
+  local sum = 1
+  for key, item in pairs(v) do
+    if type(key) == "number" and key >= 2^31 then return math.huge end -- Redis's cjson can drop such a key
+    sum = sum + size(item, seen)
+  end
+  return sum
 end
-local function json(v) return hasLargeKey(v, {}) and "table" or v end -- Redis's cjson can drop a key of 2^31 or more
+local function json(v) return size(v, {}) > 1000 and type(v) or v end -- repeated encoding doubles the backslashes
 local function text(v) return (type(v) == "table" or type(v) == "function") and type(v) or v ~= v and "nan" or tostring(v) end
 local function join(...) return (table.concat(...):gsub("%-nan", "nan")) end -- the sign depends on the order of operands in C
 local function trim(ok, ...) if ok then return ok, ... end return ok, (...) end -- Redis adds a nil after an error that is a table
@@ -235,7 +241,8 @@ func (g *luaGrammar) list() string {
 	return g.one("cut($a)", "$n, cut($s)", "$n, $n, $n", "cut($a), $r", "$A, nil, $A, $c", "$i, $i, $i, $i, $i")
 }
 
-// results returns an expression with any number of values.
+// results returns an expression with any number of values. Their size is bounded, because a recursive call or a loop can
+// feed them back into the same expression.
 func (g *luaGrammar) results() string {
 	if g.depth++; g.depth > 5 {
 		g.depth--
@@ -245,7 +252,7 @@ func (g *luaGrammar) results() string {
 	if g.vararg && g.IntN(2) == 0 {
 		return g.one("...", "...", "select($i, ...)")
 	}
-	return g.one("$F($l)", "$F()", "id($l)", "unpack($T, 1, math.min(#$T, 20))", "unpack($T, $i, 5)", "pcall($f, $l)", "string.find($s, $p, $i)", "string.match($s, $p)",
+	return g.one("$F($l)", "$F()", "id($l)", "unpack($T, 1, math.min(#$T, 20))", "unpack($T, $i, 5)", "pcall($f, $l)", "string.find(cut($s), $p, $i)", "string.match(cut($s), $p)",
 		"$S:find($s, 1, true)", "string.byte($s, $i, $i)", "math.modf($n)", "table.remove($T)", "select(-1, $l)", "xpcall($f, text)", "cmsgpack.unpack(cmsgpack.pack(flat($n), flat($s), {flat($n), flat($c)}))",
 		"cjson.decode(cjson.encode({json($n), json($s)}))", `struct.unpack(">i3<Hd", struct.pack(">i3<Hd", $i, $i, $n))`)
 }
@@ -351,7 +358,7 @@ func (g *luaGrammar) statement() string {
 	case choice < 11:
 		return g.one("$T[$k] = cut($a)", "$T[$i] = $n", "$T[$i] = nil", "$T[#$T] = nil", "$T.x = $c", "table.insert($T, cut($a))", "table.insert($T, $i, $n)", "out(table.remove($T, $i))",
 			"table.sort($T)", "table.sort($T, function(a, b) return #text(a) > #text(b) end)", "rawset($T, $k, $i)", "for i = $i, $i * 3 do $T[i] = i % 5 end",
-			"for i = 20, 1, -id($i) do burn() $T[i] = nil end", "$F($l)", "if $c then error(cut($s), $i % 4) end", "if $c then assert($a, $s) end")
+			"for i = 20, 1, -id($i) do burn() $T[i] = nil end", "$F($l)", "if $c then error(cut($s), $i % 4) end", "if $c then assert($a, cut($s)) end")
 	case choice < 15 || g.nesting > 3:
 		return g.one("out($a)", "out($a, $r)", "out($n, $n)", "out($s)", "out($c, $c)", "out($r)", "out($T)", "out(pcall(error, {$i}))")
 	case choice < 17:
