@@ -26,7 +26,7 @@ local function show(v, depth)
 end
 local function out(...) local parts = {} for i = 1, select("#", ...) do parts[i] = show((select(i, ...)), 0) end log[#log + 1] = table.concat(parts, " ") end
 local function cut(v) return type(v) == "string" and v:sub(1, 40) or v end
-local function flat(v) return type(v) == "table" and "table" or cut(v) end -- packing a table that contains itself can take hours
+local function flat(v) return type(v) == "table" and "table" or cut(v) end -- a cyclic table takes hours to pack, and a string could keep growing
 local function size(v, seen)
   if type(v) == "string" then return #v end
   if type(v) ~= "table" or seen[v] then return 1 end
@@ -35,7 +35,9 @@ local function size(v, seen)
   for key, item in pairs(v) do
     if type(key) == "number" and key >= 2^31 then return math.huge end -- Redis's cjson can drop such a key
     sum = sum + size(item, seen)
+    if sum > 1000 then break end
   end
+  seen[v] = nil -- cjson writes a shared table once for each reference
   return sum
 end
 local function json(v) return size(v, {}) > 1000 and type(v) or v end -- repeated encoding doubles the backslashes
@@ -383,7 +385,7 @@ func (g *luaGrammar) loop() string {
 	n, a := g.newName(luaNumber), g.newName(luaAny)
 	head := g.one(strings.NewReplacer("@n", n, "@a", a).Replace(g.pick(
 		"for @n = $i, $i do local @a = $A", "for @n = $i, 1, -2 do local @a", "for @n = 0.1, $N % 2, 0.3 do local @a = $c", "for @n, @a in ipairs($t) do",
-		"for @a in string.gmatch($s, $p) do local @n = #text(@a)", "for @n, @a in function(_, i) if i < 3 then return i + 1, $A end end, nil, 0 do",
+		"for @a in string.gmatch(cut($s), $p) do local @n = #text(@a)", "for @n, @a in function(_, i) if i < 3 then return i + 1, $A end end, nil, 0 do",
 		"local @n = 0 while @n < 4 and $c do @n = @n + 1 local @a = @n", "local @n = 0 repeat @n = @n + 1 local @a = $c")))
 	g.scope, g.inLoop = append(g.scope, luaVariable{n, luaNumber, true}, luaVariable{name: a, kind: luaAny}), true
 	capture := g.one("", "", "$T[$i] = function() "+a+" = not "+a+" return "+n+", "+a+" end", g.variable(luaFunction, true)+" = function() return "+n+", "+a+" end")
