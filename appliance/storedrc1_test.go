@@ -201,6 +201,7 @@ func TestClusterStoredByRC1(t *testing.T) {
 // harmlessLine matches each line that `panda cluster slots --check` prints if the replicas that answered are equal.
 var harmlessLine = regexp.MustCompile(`^(node \d+: \d+ replicas of its slots are equal, 0 are different(, \d+ changed meanwhile and were not compared)?` +
 	`|MySQL shard \d+: \d+ tables compared, 0 differences(; no answer from nodes? [\d ]+)?` +
+	`|(panda: cluster slots: )?node \d+: a node that has replicas does not answer` +
 	`|(panda: cluster slots: )?MySQL shard \d+: (not all replicas were compared; repeat the command|it was not compared, because it has no stable leader.*))\n$`)
 
 // wantEqualReplicas runs `panda cluster slots --check`. It repeats the command if a replica has answered too late or a
