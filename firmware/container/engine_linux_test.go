@@ -41,7 +41,10 @@ func TestMain(m *testing.M) {
 	if !testenv.Long() || os.Geteuid() != 0 || os.Getenv(sealedVariable) != "" {
 		os.Exit(m.Run())
 	}
-	const network = "ip link set lo up && ip link add name br0 up type bridge && ip addr add " + subnet + `1/24 dev br0 && exec "$@"`
+	// Without its own MAC address, the bridge would take another one whenever a container starts or ends. The running
+	// containers would then send their replies to the old address.
+	const network = "ip link set lo up && ip link add name br0 address 02:00:00:00:00:01 up type bridge && " +
+		"ip addr add " + subnet + `1/24 dev br0 && exec "$@"`
 	cmd := exec.Command("sh", append([]string{"-c", network, "sh"}, os.Args...)...)
 	cmd.Env, cmd.Stdout, cmd.Stderr = append(os.Environ(), sealedVariable+"=1"), os.Stdout, os.Stderr
 	cmd.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWNET}
